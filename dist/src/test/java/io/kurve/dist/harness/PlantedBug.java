@@ -27,6 +27,15 @@ public enum PlantedBug {
       EnumSet.of(Nemesis.Kind.CUT, Nemesis.Kind.TRANSFER),
       "can't be explained"),
 
+  /** A follower serves a local read before it has applied the reader's latest write. */
+  FOLLOWER_LAG_IGNORED(
+      "chunkserver",
+      "service/LocalReadGate",
+      "machine.applied().index() < wanted.minIndex()",
+      "false",
+      Set.of(Nemesis.Kind.SLOW),
+      "can't be explained"),
+
   /** What the disk gives is believed. */
   BLOCK_CHECKSUM_NOT_VERIFIED(
       "chunkserver",
