@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -128,7 +129,10 @@ final class CommandsPage {
     } else {
       usages.add(new Usage("**" + Markdown.code(synopsis(command)) + "** " + description, own));
     }
-    children.forEach(child -> collect(child, usages));
+    // Subgroups come last, because nothing ends their headings.
+    children.stream()
+        .sorted(Comparator.comparing(child -> !children(child).isEmpty()))
+        .forEach(child -> collect(child, usages));
   }
 
   private static String synopsis(CommandSpec command) {

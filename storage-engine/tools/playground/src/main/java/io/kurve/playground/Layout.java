@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  *   D/destroying                 its removal has begun
  *   D/born                       the cluster has been made: never again
  *   D/from-disks                 a recovery is pending; the ids of lost disks, one a line
- *   D/attachments                "volume host" a line: what up attaches again
+ *   D/attachments                "volume host..." a line: what up attaches again
  *   D/attachments.lock           held while that is changed
  *   D/mounts, D/mounts.lock      the same for file systems
  * </pre>

@@ -8,6 +8,7 @@ import io.kurve.admin.TakingOver;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
@@ -356,12 +357,23 @@ public final class Playground {
                 cluster().volumes(), volume, held -> !held.host().equals(host), progress)
             : Set.of();
     AttachedDevice device = attachOn(volume, host, losers);
-    if (call("the MDS", cluster().volumes().info(volume)).volume().shared()) {
-      attachments.addHost(volume, host);
-    } else {
-      attachments.put(volume, host);
-    }
+    remember(volume, host);
     return device;
+  }
+
+  /** An earlier host stays in the record only if this attachment has not displaced it. */
+  private void remember(String volume, String host) throws IOException {
+    Set<String> others = Attachments.hostsOf(attachments.read().getOrDefault(volume, ""));
+    others.remove(host);
+    attachments.put(volume, host);
+    if (others.isEmpty()) {
+      return;
+    }
+    for (Attachment held : call("the MDS", cluster().volumes().info(volume)).attachments()) {
+      if (held.state() == Attachment.State.OPEN && others.contains(held.host())) {
+        attachments.addHost(volume, held.host());
+      }
+    }
   }
 
   /**

@@ -397,8 +397,7 @@ public final class VolumeCommand {
       @Option(
               names = "--host",
               paramLabel = "H",
-              description =
-                  "in a playground or with --force: leave a shared volume attached on its other hosts")
+              description = "detach only from this host; needs --force outside a playground")
           @Nullable String host,
       @Option(
               names = "--socket",
