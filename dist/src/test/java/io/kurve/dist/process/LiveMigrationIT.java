@@ -9,12 +9,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Migratable disks on the devices of two hosts, with TLS. */
 @Tag("long")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class LiveMigrationIT {
   /** As on old images: no block of the guest's file system is aligned to 4 KiB. */
   private static final int FIRST_SECTOR = 63;
@@ -22,18 +24,17 @@ final class LiveMigrationIT {
   private static final int MIGRATIONS = 3;
   private static final int ROUNDS_ON_EACH_HOST = 20;
 
-  @TempDir private static Path folder;
-  private static TestPlayground playground;
+  private TestPlayground playground;
 
   @BeforeAll
-  static void start() throws Exception {
+  void start(@TempDir Path folder) throws Exception {
     playground =
         TestPlayground.up(
             folder, "--tls", "required", "--hosts", "2", "--size", "16MiB", "--disk-size", "2GiB");
   }
 
   @AfterAll
-  static void stop() throws Exception {
+  void stop() throws Exception {
     playground.close();
   }
 
@@ -43,7 +44,7 @@ final class LiveMigrationIT {
   }
 
   @Test
-  void aGuestKeepsItsFilesThroughLiveMigrations() throws Exception {
+  void aGuestKeepsItsFilesThroughLiveMigrations(@TempDir Path folder) throws Exception {
     Path image = folder.resolve("image");
     playground.json("volume", "create", "golden", "--size", "64MiB", "--master-key", "default");
     String golden = attach("golden", 1);
@@ -89,16 +90,17 @@ final class LiveMigrationIT {
         fio --rw=write:512 --bs=512 --size=1m --io_size=512k --ioengine=libaio --direct=1 --iodepth=4 \
         --verify=crc32c --verify_fatal=1 --verify_state_save=0 %s \
         --name=even --filename=%s --name=odd --filename=%s --offset=512\
-        """;
-    Shell.run(fio.formatted(mode, even, odd).split(" ")).ok();
+        """
+            .formatted(mode, even, odd);
+    Shell.run(fio.split(" ")).ok();
   }
 
-  private static double conflicts() throws Exception {
+  private double conflicts() throws Exception {
     return playground.metric("host-1", "kurve_client_retries_total", "mismatch")
         + playground.metric("host-2", "kurve_client_retries_total", "mismatch");
   }
 
-  private static String attach(String volume, int host) throws Exception {
+  private String attach(String volume, int host) throws Exception {
     return playground
         .json("volume", "attach", volume, "--host", "host-" + host)
         .get("device")
