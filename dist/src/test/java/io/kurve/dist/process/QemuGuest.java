@@ -24,6 +24,12 @@ final class QemuGuest {
   /** Slow enough for the guest to write many times while its memory is copied. */
   private static final int MIGRATION_BYTES_PER_SECOND = 16 << 20;
 
+  /**
+   * Not a multiple of 256 KiB. With such a size, QEMU 7.2's emulation misses changed pages during a
+   * migration, and the guest then hangs, also with a plain file as its disk.
+   */
+  private static final String MEMORY = "262152K";
+
   private final Path image;
   private final Path folder;
   private final Shell.Running qemu;
@@ -37,8 +43,9 @@ final class QemuGuest {
     List<String> command =
         new ArrayList<>(
             List.of(
-                "qemu-system-x86_64 -nodefaults -no-reboot -display none -accel tcg -cpu Nehalem -m 256M"
+                "qemu-system-x86_64 -nodefaults -no-reboot -display none -accel tcg -cpu Nehalem"
                     .split(" ")));
+    command.addAll(List.of("-m", MEMORY));
     command.addAll(List.of("-kernel", image.resolve("kernel").toString()));
     command.addAll(List.of("-initrd", image.resolve("initrd").toString()));
     command.addAll(List.of("-append", "console=ttyS0 quiet panic=-1 mitigations=off"));
