@@ -31,6 +31,15 @@ finish() {
   rm -rf "$work"
 }
 
+# await WHAT COMMAND...
+await() {
+  local deadline=$((SECONDS + 120))
+  until "${@:2}"; do
+    [ $SECONDS -lt $deadline ] || { tail -n 5 "$work"/*.log >&2 && echo "${0##*/}: $1 is not ready after 120 s" >&2 && exit 1; }
+    sleep 1
+  done
+}
+
 run_fio() { fio --name bench --filename "/dev/kurve/$1" --ioengine libaio --direct 1 --randrepeat 0 --minimal "${@:2}"; }
 
 # iops VOLUME PATTERN BLOCK-SIZE SECONDS [FIO-OPTION...]: fields 8 and 49 of fio's terse output are the rates of reads and writes.
