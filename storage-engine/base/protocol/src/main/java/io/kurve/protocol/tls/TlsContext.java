@@ -134,6 +134,8 @@ final class TlsContext {
     handler.setCloseNotifyFlushTimeoutMillis(100);
     // A new JVM on a busy machine can need more than the default of 10 s.
     handler.setHandshakeTimeoutMillis(30_000);
+    // By default, each 16 KiB of a large message gets a buffer and a write of its own (ADR 211).
+    handler.setWrapDataSize(0);
     return handler;
   }
 

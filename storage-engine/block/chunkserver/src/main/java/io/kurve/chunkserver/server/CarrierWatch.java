@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *      always in time for 2 s ──> as many as at first
  * </pre>
  *
- * <p>Replicas run on virtual threads (ADR 017), on as many carriers as there are cores. A write to
+ * <p>Replicas run on virtual threads (ADR 017), which share a small number of carriers. A write to
  * the disk keeps its carrier. A disk that does not answer, or a page cache over its limit, would
  * keep all of them: then nobody would notice that the disk hangs, and no call of the MDS would be
  * answered.
