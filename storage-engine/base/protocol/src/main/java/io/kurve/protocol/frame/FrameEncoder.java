@@ -18,6 +18,9 @@ final class FrameEncoder extends ChannelOutboundHandlerAdapter {
 
   private static final int PIECE_BYTES = 256 << 10;
 
+  /** TLS encrypts each piece into one buffer, which must fit into Netty's pools too. */
+  private static final int DIRECT_PIECE_BYTES = 512 << 10;
+
   private final CRC32C crc = new CRC32C();
   private final ByteBuffer preamble = ByteBuffer.allocate(Frame.PREAMBLE_BYTES);
 
@@ -59,7 +62,7 @@ final class FrameEncoder extends ChannelOutboundHandlerAdapter {
 
   /** What is outside the heap goes as it is; the rest in copies that fit into Netty's pools. */
   private static ByteBuf nextPiece(ChannelHandlerContext context, ByteBuffer rest) {
-    int bytes = rest.isDirect() ? rest.remaining() : Math.min(rest.remaining(), PIECE_BYTES);
+    int bytes = Math.min(rest.remaining(), rest.isDirect() ? DIRECT_PIECE_BYTES : PIECE_BYTES);
     ByteBuffer piece = rest.slice(rest.position(), bytes);
     rest.position(rest.position() + bytes);
     if (piece.isDirect()) {
