@@ -28,5 +28,10 @@
       <artifactId>kurve-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-objectstore</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -48,6 +48,10 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
+      <artifactId>kurve-volume-host</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
       <artifactId>kurve-chunkserver</artifactId>
     </dependency>
     <dependency>

@@ -52,6 +52,11 @@ public final class RetryingObjectStore implements InspectableStore {
     return attempt(0, () -> store.inspect(prefix, after, limit));
   }
 
+  @Override
+  public boolean mayHideFolders() {
+    return store.mayHideFolders();
+  }
+
   private <T> CompletionStage<T> attempt(int retries, Supplier<CompletionStage<T>> call) {
     return call.get()
         .thenApply(result -> {

@@ -36,7 +36,7 @@ public record Backup(
    */
   public record Totals(Instant finished, long dataBytes, long uploadedBytes) {}
 
-  boolean hasLabels(Map<String, String> wanted) {
+  public boolean hasLabels(Map<String, String> wanted) {
     return description
         .map(Description::labels)
         .orElse(Map.of())

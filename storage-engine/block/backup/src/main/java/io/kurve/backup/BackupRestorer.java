@@ -9,7 +9,6 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.security.MasterKeyName;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -24,11 +23,9 @@ import java.util.stream.Stream;
  * restore of the same backup continues in it.
  */
 public final class BackupRestorer {
-  private static final String PREFIX = "restoring-";
-  private static final int NAME_CHARACTERS = 40;
-  private static final int HASH_DIGITS = 12;
-  private static final Pattern TEMPORARY_NAME =
-      Pattern.compile(PREFIX + ".+-[0-9a-f]{" + HASH_DIGITS + "}");
+  static final String PREFIX = "restoring-";
+  static final Pattern TEMPORARY_NAME =
+      Pattern.compile(PREFIX + ".+-[0-9a-f]{" + TemporaryVolume.HASH_DIGITS + "}");
 
   /** Repeating the command does not help after these, so the partial volume is deleted. */
   private static final Set<ErrorCode> PERMANENT =
@@ -161,7 +158,8 @@ public final class BackupRestorer {
             .shape()
             .formatted()
             .ifPresent(fileSystem -> await(cluster.recordFileSystem(volume, fileSystem)));
-        return Optional.of(new Restored(download.backup(), target.keepAs(name)));
+        return Optional.of(
+            new Restored(download.backup(), target.keepAs(name, Duration.ofHours(1))));
       } catch (KurveException failure) {
         if (isPermanent(failure)) {
           target.setKept(false);
@@ -221,11 +219,7 @@ public final class BackupRestorer {
   }
 
   /** The same for every attempt, so that an attempt finds what an interrupted one has left. */
-  private static String temporaryName(String name) {
-    return "%s%s-%s"
-        .formatted(
-            PREFIX,
-            name.substring(0, Math.min(name.length(), NAME_CHARACTERS)),
-            Sha256.hex(name.getBytes(StandardCharsets.UTF_8)).substring(0, HASH_DIGITS));
+  static String temporaryName(String name) {
+    return TemporaryVolume.nameFor(PREFIX, name);
   }
 }

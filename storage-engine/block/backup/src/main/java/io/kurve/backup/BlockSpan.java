@@ -35,6 +35,21 @@ record BlockSpan(int first, int end) {
     return block < 0 ? end : Math.min(block, end);
   }
 
+  /** The runs of consecutive blocks in this span, cut at the ends of ranges. */
+  List<BlockSpan> runs(BitSet blocks) {
+    List<BlockSpan> runs = new ArrayList<>();
+    for (int block = next(blocks, first); block < end; block = next(blocks, runs.getLast().end)) {
+      int rangeEnd = (block / Place.RANGE_BLOCKS + 1) * Place.RANGE_BLOCKS;
+      runs.add(new BlockSpan(block, Math.min(blocks.nextClearBit(block), Math.min(rangeEnd, end))));
+    }
+    return runs;
+  }
+
+  /** Where the span begins in the volume, in bytes. */
+  long offsetIn(Place segment) {
+    return segment.offset() + (long) first * Geometry.BLOCK_BYTES;
+  }
+
   boolean hasAny(BitSet blocks) {
     return next(blocks, first) < end;
   }

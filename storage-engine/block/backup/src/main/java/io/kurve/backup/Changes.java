@@ -44,12 +44,19 @@ record Changes(Optional<Manifest> parent, SortedMap<Integer, SegmentChanges> seg
     if (earlier.equals(snapshot.id())) {
       return Optional.of(new Changes(Optional.of(parent), new TreeMap<>()));
     }
+    return after(snapshots, workers, snapshot, earlier)
+        .map(changed -> new Changes(Optional.of(parent), changed));
+  }
+
+  /** The changed segments. Empty in the same cases as {@link #since}. */
+  static Optional<SortedMap<Integer, SegmentChanges>> after(
+      Snapshots snapshots, Workers workers, Snapshot snapshot, SnapshotId earlier) {
     try {
       SortedMap<Integer, SegmentChanges> changed =
           between(snapshots, workers, snapshot, Optional.of(earlier));
       // Once a snapshot is deleted, folding hides what changed after it.
       var _ = await(snapshots.snapshotById(earlier));
-      return Optional.of(new Changes(Optional.of(parent), changed));
+      return Optional.of(changed);
     } catch (KurveException failure) {
       if (NO_PARENT.contains(failure.code())) {
         return Optional.empty();

@@ -18,10 +18,12 @@ final class DataParts implements Backups.Parts {
 
   private final Catalog metadata;
   private final Catalog data;
+  private final boolean mayHideFolders;
 
   DataParts(Repository metadata, Repository data) {
     this.metadata = new Catalog(metadata);
     this.data = new Catalog(data);
+    this.mayHideFolders = metadata.mayHideFolders();
   }
 
   static Optional<String> partId(Backup backup) {
@@ -117,6 +119,9 @@ final class DataParts implements Backups.Parts {
     for (String name :
         data.entries().stream().map(one -> one.name().volume()).distinct().toList()) {
       List<Backup> backups = live(name).toList();
+      if (mayHideFolders && backups.isEmpty()) {
+        continue; // rule R13
+      }
       // A backup without a readable record may need any of the data.
       if (backups.stream().allMatch(backup -> backup.description().isPresent())) {
         data

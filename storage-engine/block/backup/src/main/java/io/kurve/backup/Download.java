@@ -18,8 +18,10 @@ final class Download implements AutoCloseable {
   private final LeaseHolder lease;
   private final Progress progress;
   private final TreeReader tree;
+  private final BackupReader reader;
   private final Catalog.Described found;
   private final Manifest manifest;
+  private boolean keepsLease;
 
   /**
    * Finds the backup, authenticates its manifest, and takes a lease.
@@ -45,7 +47,23 @@ final class Download implements AutoCloseable {
             repository.workers(),
             new Payload(key),
             lease);
+    this.reader = new BackupReader(repository, manifest, new Payload(key), lease);
     lease.renewIfDue();
+  }
+
+  BackupReader reader() {
+    return reader;
+  }
+
+  void renewLeaseIfDue() {
+    lease.renewIfDue();
+  }
+
+  /**
+   * Whether closing leaves the lease, until it expires or the same holder reads the backup again.
+   */
+  void setKeepsLease(boolean keepsLease) {
+    this.keepsLease = keepsLease;
   }
 
   /** Backups of one snapshot have the same content, so the newest that fits the key will do. */
@@ -104,7 +122,7 @@ final class Download implements AutoCloseable {
     explainDeletion(() -> read(from, sink));
   }
 
-  private void explainDeletion(Runnable reading) {
+  void explainDeletion(Runnable reading) {
     try {
       reading.run();
     } catch (KurveException failure) {
@@ -173,6 +191,8 @@ final class Download implements AutoCloseable {
 
   @Override
   public void close() {
-    lease.close();
+    if (!keepsLease) {
+      lease.close();
+    }
   }
 }

@@ -128,6 +128,7 @@ public final class FileSystemBackups implements StoredBackups {
                   return Optional.of(staged.restore(data, part, "data").id());
                 }
 
+                AbandonedRestores.mark(buckets.repository(wanted.bucket().get()), prefix);
                 Slices objects = buckets.slicesIn(wanted.bucket().get(), prefix);
                 if (wanted.masterKey().isPresent()) {
                   staged.read(restoredMetadata, objects::useKeyOf);
@@ -138,8 +139,15 @@ public final class FileSystemBackups implements StoredBackups {
               prefix ->
                   wanted
                       .bucket()
-                      .ifPresent(
-                          bucket -> prefix.folder(buckets.repository(bucket), "").deleteAll()));
+                      .ifPresent(bucket ->
+                          AbandonedRestores.deletePrefix(buckets.repository(bucket), prefix)));
+      wanted
+          .bucket()
+          .ifPresent(bucket ->
+              AbandonedRestores.unmark(
+                  buckets.repository(bucket),
+                  new FileSystemPrefix(target.cluster().id(), restored.uuid()),
+                  progress));
       return new Restored(shown(backup, part.backup()), restored);
     }
   }

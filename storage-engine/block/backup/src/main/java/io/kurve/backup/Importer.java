@@ -116,11 +116,17 @@ public final class Importer {
                   authentic,
                   ancestors,
                   (prefix, _) -> {
+                    AbandonedRestores.mark(repository, prefix);
                     new KeepMarks(repository, prefix).write(ancestors);
                     requireListed(source, point);
                     return Optional.empty();
                   },
-                  prefix -> new KeepMarks(repository, prefix).remove(ancestors));
+                  prefix -> {
+                    new KeepMarks(repository, prefix).remove(ancestors);
+                    AbandonedRestores.unmark(repository, prefix, progress);
+                  });
+      AbandonedRestores.unmark(
+          repository, new FileSystemPrefix(target.cluster().id(), imported.uuid()), progress);
       return new FileSystemBackups.Restored(FileSystemLabels.shown(point, Map.of()), imported);
     } catch (KurveException failure) {
       // A purge deletes objects that are being read.

@@ -33,6 +33,16 @@ final class KeepMarks {
     ancestors.forEach(ancestor -> bucket.delete(key(ancestor)));
   }
 
+  /** Removes this file system's marks from another prefix, whatever their pins. */
+  void removeFrom(FileSystemPrefix other) {
+    new KeepMarks(bucket, other)
+        .onAnyPin().stream().filter(key -> key.endsWith(suffix())).forEach(bucket::delete);
+  }
+
+  private String suffix() {
+    return "." + own.cluster().value() + "." + own.uuid();
+  }
+
   /** The keys of the others' marks on a pin of this file system. */
   List<String> on(long pin) {
     return bucket.list(own.folder(bucket, FOLDER).key(pin + "."));
@@ -43,8 +53,6 @@ final class KeepMarks {
   }
 
   private String key(Ancestry.Ancestor ancestor) {
-    return FileSystemPrefix.of(ancestor)
-        .folder(bucket, FOLDER)
-        .key(ancestor.pin() + "." + own.cluster().value() + "." + own.uuid());
+    return FileSystemPrefix.of(ancestor).folder(bucket, FOLDER).key(ancestor.pin() + suffix());
   }
 }

@@ -21,6 +21,10 @@ record Place(int level, int firstRange) {
   static final int SEGMENT_BLOCKS = SLOTS * RANGE_BLOCKS;
   static final Place ROOT = new Place(3, 0);
 
+  static Place ofSegment(int segment) {
+    return new Place(1, segment * SLOTS);
+  }
+
   boolean isSegment() {
     return level == 1;
   }

@@ -61,10 +61,10 @@ public final class Repository {
     return new Repository(store, prefix, folder, threads, clock, random);
   }
 
-  void deleteAll() {
+  void deleteAllBut(String kept) {
     List<String> keys = list(root, "", PAGE_KEYS);
     while (!keys.isEmpty()) {
-      workers().forEach(keys, this::delete);
+      workers().forEach(keys.stream().filter(key -> !key.equals(kept)).toList(), this::delete);
       keys = list(root, keys.getLast(), PAGE_KEYS);
     }
   }
@@ -72,6 +72,15 @@ public final class Repository {
   /** The complete key of a path in the folder. */
   String key(String path) {
     return root + path;
+  }
+
+  Executor threads() {
+    return threads;
+  }
+
+  /** See {@link InspectableStore#mayHideFolders}. */
+  boolean mayHideFolders() {
+    return store.mayHideFolders();
   }
 
   Workers workers() {

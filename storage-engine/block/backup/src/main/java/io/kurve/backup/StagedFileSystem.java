@@ -5,6 +5,7 @@ import static io.kurve.core.failure.Stages.await;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ClusterFormat;
@@ -28,8 +29,8 @@ import java.util.stream.Stream;
  * one.
  */
 final class StagedFileSystem {
-  private static final int NAME_CHARACTERS = 30;
-  private static final int HASH_DIGITS = 10;
+  static final int NAME_CHARACTERS = 30;
+  static final int HASH_DIGITS = 10;
 
   private final FileSystemTarget target;
   private final ClusterAccess cluster;
@@ -82,10 +83,7 @@ final class StagedFileSystem {
       ClusterFormat.requireEarlyReplySupport(target.clusterFormat(), wanted.name());
     }
     Volume volume = restore(repository, metadata, "metadata");
-    String identity = cluster.id() + " " + volume.id() + " " + volume.created();
-    FileSystemPrefix prefix =
-        new FileSystemPrefix(
-            cluster.id(), UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)));
+    FileSystemPrefix prefix = prefixOf(cluster.id(), volume);
     try {
       return target.adopt(
           new FileSystemSnapshots.Adoption(
@@ -100,6 +98,12 @@ final class StagedFileSystem {
       }
       throw failure;
     }
+  }
+
+  static FileSystemPrefix prefixOf(ClusterId cluster, Volume metadata) {
+    String identity = cluster + " " + metadata.id() + " " + metadata.created();
+    return new FileSystemPrefix(
+        cluster, UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)));
   }
 
   private void requireFreeName() {

@@ -46,7 +46,8 @@ final class Sweep {
       Set<BackupId> kept,
       List<RangeTable> roots,
       List<Catalog.Entry> ended,
-      Optional<String> obstacle) {}
+      Optional<String> obstacle,
+      boolean hasTombstone) {}
 
   Sweep(Repository repository, String volume) {
     this.repository = repository;
@@ -66,7 +67,14 @@ final class Sweep {
     Census first = census();
     List<Listed> batch = objects.list("", BATCH_KEYS);
     while (!batch.isEmpty()) {
-      collect(objects.parse(batch), census());
+      Census census = census();
+      // Rule R13: only a tombstone proves that the listing has reached the catalog.
+      if (repository.mayHideFolders() && !census.hasTombstone()) {
+        return census.kept().isEmpty() && !first.hasTombstone()
+            ? Optional.of("the folder has data of this volume, but no catalog for it")
+            : Optional.empty();
+      }
+      collect(objects.parse(batch), census);
       batch = objects.list(batch.getLast().key(), BATCH_KEYS);
     }
     workers.forEach(first.ended(), catalog::remove);
@@ -106,7 +114,11 @@ final class Sweep {
                 .toList(),
             entry -> catalog.readManifest(entry).root());
     return new Census(
-        kept, roots, ended.stream().filter(entry -> !kept.contains(entry.id())).toList(), obstacle);
+        kept,
+        roots,
+        ended.stream().filter(entry -> !kept.contains(entry.id())).toList(),
+        obstacle,
+        entries.stream().anyMatch(entry -> entry.has(Catalog.Mark.DELETED)));
   }
 
   private void collect(List<VolumeObjects.Stored> listed, Census census) {

@@ -9,6 +9,7 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.unit.TimeSpan;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +23,9 @@ final class TemporaryVolume implements AutoCloseable {
   /** The client waits for a quorum without limit, but a command must end. */
   private static final Duration STALL_LIMIT = Duration.ofMinutes(5);
 
+  static final int NAME_CHARACTERS = 40;
+  static final int HASH_DIGITS = 12;
+
   private final ClusterAccess cluster;
   private final Volume created;
   private @Nullable BlockVolume opened;
@@ -30,6 +34,15 @@ final class TemporaryVolume implements AutoCloseable {
   TemporaryVolume(ClusterAccess cluster, Volume created) {
     this.cluster = cluster;
     this.created = created;
+  }
+
+  /** The name of a volume until it gets the wanted one. */
+  static String nameFor(String prefix, String wanted) {
+    return "%s%s-%s"
+        .formatted(
+            prefix,
+            wanted.substring(0, Math.min(wanted.length(), NAME_CHARACTERS)),
+            Sha256.hex(wanted.getBytes(StandardCharsets.UTF_8)).substring(0, HASH_DIGITS));
   }
 
   BlockVolume open() {
@@ -62,9 +75,9 @@ final class TemporaryVolume implements AutoCloseable {
    * Keeps the volume under another name. The MDS renames a volume only as it leaves the recycle
    * bin, so the volume passes through there.
    */
-  Volume keepAs(String name) {
+  Volume keepAs(String name, Duration retentionIfInterrupted) {
     detach();
-    await(cluster.volumes().delete(created.id(), Optional.of(Duration.ofHours(1))));
+    await(cluster.volumes().delete(created.id(), Optional.of(retentionIfInterrupted)));
     Volume renamed = await(cluster.volumes().undelete(created.id(), name));
     kept = true;
     return renamed;

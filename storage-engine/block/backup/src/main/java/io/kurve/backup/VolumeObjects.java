@@ -174,7 +174,7 @@ final class VolumeObjects {
     return key(place, place.level() + "." + reference.owner(), reference.hash());
   }
 
-  private String key(Part part) {
+  String key(Part part) {
     Part.Id id = part.id();
     String name =
         id.kind() == ObjectKind.INDEX

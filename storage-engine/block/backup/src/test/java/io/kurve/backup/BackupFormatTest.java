@@ -7,6 +7,7 @@ import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Volume;
 import io.kurve.testkit.golden.GoldenFile;
@@ -82,6 +83,12 @@ final class BackupFormatTest {
 
     assertThat(restored.blocks)
         .isEqualTo(Map.of(0L, 1L, (1L << 40) + GIB + MIB, 2L, 4096L, 3L, MIB, 4L));
+    BackupVolume mounted =
+        new BackupVolume(
+            rig.repository(rig.bucket), Rig.named("b"), rig.key, new AttachmentId(1), Rig.QUIET);
+    assertThat(restored.blocks)
+        .allSatisfy((offset, number) ->
+            assertThat(BackupVolumeTest.numberAt(mounted, offset)).isEqualTo(number));
     assertThat(restored.record.sizeBytes()).isEqualTo(2L << 40);
     assertThat(restored.record.formatted()).contains(new Volume.Formatted("ext4", "uuid"));
     assertThat(rig.backups().list(Optional.empty(), Map.of("k", "v"))).hasSize(1);

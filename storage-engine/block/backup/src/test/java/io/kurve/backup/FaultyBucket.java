@@ -85,6 +85,11 @@ final class FaultyBucket implements InspectableStore {
     return requests.stream().filter(request -> request.matches(pattern)).toList();
   }
 
+  @Override
+  public boolean mayHideFolders() {
+    return bucket.mayHideFolders();
+  }
+
   private void admit(String request) {
     before.accept(request);
     requests.add(request);

@@ -44,6 +44,10 @@ final class MemoryCluster implements ClusterAccess {
 
   final AtomicLong readBytes = new AtomicLong();
   long freeBytes = Long.MAX_VALUE;
+  String refusedSnapshots = "";
+
+  /** The time of new snapshots, to form a group. */
+  Optional<Instant> time = Optional.empty();
 
   /** Gets the name of each call to the MDS, and "write" for each write. */
   Consumer<String> beforeCall = _ -> {};
@@ -98,7 +102,7 @@ final class MemoryCluster implements ClusterAccess {
                 of.sizeBytes(),
                 of.logicalBlockBytes(),
                 of.formatted(),
-                Instant.ofEpochSecond(lastId),
+                time.orElse(Instant.ofEpochSecond(lastId)),
                 Optional.empty(),
                 Optional.empty(),
                 of.masterKey()),
@@ -273,7 +277,9 @@ final class MemoryCluster implements ClusterAccess {
           () -> {
             Taken taken = taken(snapshot);
             return add(
-                    VolumeFixture.builder().name(requestId).sizeBytes(taken.snapshot().sizeBytes()),
+                    VolumeFixture.builder()
+                        .name(requestId + lastId)
+                        .sizeBytes(taken.snapshot().sizeBytes()),
                     taken.blocks())
                 .record;
           });
@@ -282,12 +288,18 @@ final class MemoryCluster implements ClusterAccess {
     @Override
     public CompletionStage<List<Snapshot>> createSnapshots(
         String requestId, List<VolumeId> volumes, String name, boolean group) {
-      throw new UnsupportedOperationException();
+      return call(
+          "createSnapshots",
+          () -> {
+            refuseIf(name.matches(refusedSnapshots), ErrorCode.NO_SPACE);
+            snapshot(byId(volumes.getFirst()), name);
+            return List.of(named(name).snapshot());
+          });
     }
 
     @Override
     public CompletionStage<Void> deleteSnapshot(SnapshotId snapshot) {
-      throw new UnsupportedOperationException();
+      return run("deleteSnapshot", () -> deleted.add(snapshot));
     }
 
     @Override
@@ -362,7 +374,7 @@ final class MemoryCluster implements ClusterAccess {
             refuseIf(volume.attached, ErrorCode.IN_USE);
             readBytes.addAndGet(volume.readBytes.get());
             volume.record = VolumeFixture.from(volume.record).state(Volume.State.DELETED).build();
-            if (retention.orElseThrow().isZero()) {
+            if (retention.filter(Duration::isZero).isPresent()) {
               volumes.remove(id);
             }
           });
@@ -393,7 +405,13 @@ final class MemoryCluster implements ClusterAccess {
 
     @Override
     public CompletionStage<Volume> resize(String name, long sizeBytes) {
-      throw new UnsupportedOperationException();
+      return call(
+          "resize",
+          () -> {
+            MemoryVolume volume = active(name).orElseThrow();
+            volume.record = VolumeFixture.from(volume.record).sizeBytes(sizeBytes).build();
+            return volume.record;
+          });
     }
 
     @Override

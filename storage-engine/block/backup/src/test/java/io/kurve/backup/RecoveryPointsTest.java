@@ -15,6 +15,8 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.WrappedKey;
+import io.kurve.testkit.volume.VolumeFixture;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +24,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -106,6 +110,68 @@ final class RecoveryPointsTest {
     Rig.assertFails(ErrorCode.REFUSED, "omit --master-key", () -> importPoint(rig.bucket, NEWEST));
   }
 
+  @Test
+  void r14AnAbandonedImportLeavesNothingWheneverItWasKilled() {
+    for (int request = 0; ; request++) {
+      reset();
+      source.addPoint(rig.bucket, 24);
+      List<String> before = rig.keys(".*");
+      FaultyBucket dying = rig.view().killedAt(request);
+      assertThat(Rig.isKilled(() -> importPoint(dying, NEWEST))).isTrue();
+      AbandonedRestores restores = new AbandonedRestores(target);
+      assertThat(restores.collect(rig.repository(rig.bucket)))
+          .as("collected while it can resume")
+          .isEmpty();
+      assertThat(restores.deleteVolumesOf("ne")).isEmpty();
+
+      var _ = request % 2 == 0 ? restores.deleteVolumesOf("new") : restores.deleteSuperseded("new");
+      var _ = restores.collect(rig.repository(rig.bucket));
+
+      if (!target.adoptions.isEmpty()) {
+        assertThat(rig.keys(MARK)).as("the marks of the adopted file system").hasSize(1);
+        return;
+      }
+      assertThat(target.cluster.volumeNames()).isEmpty();
+      assertThat(rig.keys("(?!.*/leases/).*")).isEqualTo(before);
+    }
+  }
+
+  @Test
+  void r14APrefixStaysIfItHasAnOwnerOrNoMarkerOrAnotherCluster() {
+    String own = "p/" + target.cluster.id() + "/";
+    List<String> kept =
+        List.of(
+            "p/" + rig.cluster.id() + "/" + new UUID(0, 1) + "/restoring",
+            own + new UUID(0, 1) + "/owner",
+            own + new UUID(0, 1) + "/restoring",
+            own + new UUID(0, 2) + "/slice");
+    Stream.concat(
+            kept.stream(),
+            Stream.of(own + new UUID(0, 3) + "/restoring", own + new UUID(0, 3) + "/slice"))
+        .forEach(key -> rig.put(key, new byte[0]));
+
+    assertThat(new AbandonedRestores(target).collect(rig.repository(rig.bucket))).hasSize(1);
+
+    assertThat(rig.keys(".*")).isEqualTo(kept);
+  }
+
+  @Test
+  void r14OnlyOldIdleRestoresExpire() {
+    String abandoned = BackupRestorer.temporaryName("db");
+    target.cluster.add(VolumeFixture.builder().name(abandoned));
+    target.cluster.add(VolumeFixture.builder().name("restoring-db-202601311200"));
+    MemoryVolume own =
+        target.cluster.add(VolumeFixture.builder().name(BackupRestorer.temporaryName("own")));
+    AbandonedRestores restores = new AbandonedRestores(target);
+
+    assertThat(restores.deleteExpired(own.record.created().plus(Rig.WEEK), "own")).isEmpty();
+    own.attached = true;
+    assertThat(restores.deleteExpired(Instant.MAX, "own")).isEmpty();
+    own.attached = false;
+    assertThat(restores.deleteExpired(Instant.MAX, "own")).containsExactly(abandoned);
+    assertThat(target.cluster.volumeNames()).as("in the recycle bin").contains(abandoned);
+  }
+
   private List<Backup> listed() {
     return new Importer(rig.repository(rig.bucket)).list(Optional.empty(), Map.of());
   }
@@ -129,7 +195,8 @@ final class RecoveryPointsTest {
         .containsExactly(new Ancestry.Ancestor(rig.cluster.id(), source.prefix.uuid(), newest));
     assertThat(adoption.fileSystem().quotaBytes()).isEqualTo(Rig.GIB);
     assertThat(adoption.fileSystem().cacheMode()).isEqualTo(SharedFileSystem.CacheMode.BACK);
-    assertThat(view.requests("PUT.*")).allMatch(put -> put.matches(".*/(keep|leases)/.*"));
+    assertThat(view.requests("PUT.*"))
+        .allMatch(put -> put.matches(".*/(keep/.*|leases/.*|restoring)"));
     assertThat(listed().getLast().description().orElseThrow().parent()).isPresent();
     Rig.assertFails(ErrorCode.ALREADY_EXISTS, "new exists", () -> importPoint(view, NEWEST));
   }

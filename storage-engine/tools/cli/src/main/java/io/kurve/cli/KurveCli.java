@@ -104,6 +104,8 @@ public final class KurveCli {
     CommandLine line = new CommandLine(command);
     if (command instanceof FsCommand fs) {
       fs.subcommands().forEach(line::addSubcommand);
+    } else if (command instanceof BackupCommand backup) {
+      backup.subcommands().forEach(line::addSubcommand);
     } else if (command instanceof ClusterCommand) {
       line.addSubcommand(new MakeCertificatesCommand(session));
     }

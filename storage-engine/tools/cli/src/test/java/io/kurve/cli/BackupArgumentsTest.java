@@ -20,6 +20,11 @@ final class BackupArgumentsTest extends CommandLineFixture {
     "backup verify db@a --encryption-key-file /dev/null, must have 16 to 4096 bytes",
     "backup verify db@a --encryption-key-file ., is a folder",
     "backup delete db@a/b, is not a valid snapshot name",
+    "backup list --folder ., either a bucket or a folder",
+    "backup restore db@a new --keep 1, needs --standby",
+    "backup restore db@a new --standby --keep 0, at least 1",
+    "backup claims --namespace team-.*, can match no namespace",
+    "backup abandon New, is not a valid",
     "backup list db/, is not a valid volume name",
     "backup prune --keep 3, needs a label",
     "backup prune --label a=1 --keep 0, at least one backup",
@@ -34,6 +39,6 @@ final class BackupArgumentsTest extends CommandLineFixture {
   @Test
   void anExportToAFileIsNotSilentlyLeftUnencrypted() {
     assertThat(run("metadata", "export", "file", "--encryption-key-file", "key")).isEqualTo(2);
-    assertThat(said()).contains("only a bucket takes --encryption-key-file");
+    assertThat(said()).contains("only a bucket or a folder takes --encryption-key-file");
   }
 }

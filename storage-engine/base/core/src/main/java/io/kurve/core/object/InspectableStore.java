@@ -17,4 +17,9 @@ public interface InspectableStore extends ObjectStore {
   default CompletionStage<List<String>> list(String prefix, String after, int limit) {
     return inspect(prefix, after, limit).thenApply(page -> page.stream().map(Listed::key).toList());
   }
+
+  /** Whether a folder can look empty while its objects exist, as when someone has moved it. */
+  default boolean mayHideFolders() {
+    return false;
+  }
 }

@@ -9,21 +9,16 @@ import io.kurve.objectstore.S3ObjectStore;
 import io.kurve.playground.Playground;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The bucket of one command, with the process's threads, clock and randomness. */
-final class BackupBucket implements AutoCloseable {
+/** The bucket of one command. */
+final class BackupBucket implements BackupStore {
   static final String URL_HELP =
       "the bucket: http[s]://HOST[:PORT]/BUCKET[/PREFIX][?region=R&style=host]; the keys come from the AWS_* variables";
-
-  /** Six retries from here on last about a minute. */
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
   private final Bucket bucket;
   private final S3ObjectStore store;
@@ -42,37 +37,32 @@ final class BackupBucket implements AutoCloseable {
 
   /** With the keys of the cluster's playground, if it is one. */
   static BackupBucket open(String url, ClusterOptions cluster) throws IOException {
-    return new BackupBucket(url, Optional.ofNullable(cluster.file().toAbsolutePath().getParent()));
+    return new BackupBucket(url, playgroundOf(cluster));
+  }
+
+  static Optional<Path> playgroundOf(ClusterOptions cluster) {
+    return Optional.ofNullable(cluster.file().toAbsolutePath().getParent());
   }
 
   ObjectStore objects() {
     return new RetryingObjectStore(store, FIRST_PAUSE);
   }
 
-  Repository repository() {
-    return repository(FIRST_PAUSE);
+  @Override
+  public Repository repository(Duration firstPause) {
+    return BackupStore.repositoryIn(store, bucket.prefix(), firstPause);
   }
 
-  /**
-   * @param firstPause before the first retry of a request
-   */
-  Repository repository(Duration firstPause) {
-    return new Repository(
-        new RetryingObjectStore(store, firstPause),
-        bucket.prefix(),
-        Thread.ofVirtual().name("backup")::start,
-        InstantSource.system(),
-        new SecureRandom());
-  }
-
-  /** About the bucket's versioning and lifecycle rules. Call it after the command's writes. */
-  List<String> warnings() {
+  /** About the bucket's versioning and lifecycle rules. */
+  @Override
+  public List<String> warnings() {
     return Stages.await(store.warnings(bucket.prefix() + Repository.FOLDER)).stream()
         .map(warning -> warning.text() + " — " + warning.cure())
         .toList();
   }
 
-  String urlOf(String key) {
+  @Override
+  public String locationOf(String key) {
     return bucket.endpoint() + "/" + bucket.name() + "/" + key;
   }
 

@@ -5,9 +5,7 @@ import io.kurve.backup.Backup;
 import io.kurve.backup.BackupCreator;
 import io.kurve.backup.BackupId;
 import io.kurve.backup.BackupName;
-import io.kurve.backup.BackupRestorer;
 import io.kurve.backup.Backups;
-import io.kurve.backup.EncryptedVolumes;
 import io.kurve.backup.Selection;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -31,8 +29,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description = {
-      "Backs up snapshots to S3, and restores them into new volumes.",
-      "Only create and restore need a cluster."
+      "Backs up snapshots to S3 or a folder, and restores them into new volumes.",
+      "Only create, restore, promote and abandon need a cluster."
     },
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
@@ -47,7 +45,15 @@ public final class BackupCommand {
     this.stored = new StoredBackupActions(output, Backups::new);
   }
 
-  record RestoreView(BackupView backup, String volume, long volumeId) {}
+  /** The commands that have classes of their own. */
+  public List<Object> subcommands() {
+    return List.of(
+        new BackupRestoreCommand(session),
+        new BackupPromoteCommand(session),
+        new BackupAbandonCommand(session),
+        new BackupMountCommand(session),
+        new BackupClaimsCommand(session));
+  }
 
   /** Which backup. */
   static final class SelectionOptions {
@@ -126,49 +132,11 @@ public final class BackupCommand {
     BackupCreator.Request request =
         new BackupCreator.Request(
             backupName("volume", snapshot), labels.labels(), key.read(), full);
-    try (BackupBucket bucket = options.bucket();
+    try (BackupStore store = options.openToChange();
         Connections.BackupClient cluster = connect(options)) {
       TransferProgress progress = output.progress("backing up " + snapshot);
-      Backup backup = new BackupCreator(bucket.repository(), cluster).create(request, progress);
-      return output.created(options.output, bucket, backup, progress);
-    }
-  }
-
-  @Command(
-      name = "restore",
-      description = {
-        "Restores a backup into a new volume, on any cluster.",
-        "The volume gets its name only when it is complete. Repeat the command to resume an interrupted restore."
-      },
-      mixinStandardHelpOptions = true)
-  int restore(
-      @Mixin SelectionOptions backup,
-      @Parameters(index = "1", paramLabel = "NEW", description = "the name of the new volume")
-          String name,
-      @Mixin PoolOption pool,
-      @Mixin RestoreEncryptionOptions encryption,
-      @Mixin EncryptionOption key,
-      @Mixin BackupOptions options)
-      throws IOException {
-    Selection selection = backup.selection();
-    VolumeRules.name("volume", name);
-    EncryptedVolumes.Choice choice = encryption.choice();
-    String target = pool.existing(() -> session.servers(options.cluster));
-    try (BackupBucket bucket = options.bucket();
-        Connections.BackupClient cluster = connect(options)) {
-      BackupRestorer.Restored restored =
-          new BackupRestorer(bucket.repository(), cluster)
-              .restore(
-                  selection,
-                  name,
-                  target,
-                  key.read(),
-                  choice,
-                  output.progress("restoring " + selection.name()));
-      RestoreView view =
-          new RestoreView(BackupView.of(restored.backup()), name, restored.volume().id().value());
-      return output.show(
-          options.output, view, "volume " + name + " is restored from " + view.backup().title());
+      Backup backup = new BackupCreator(store.repository(), cluster).create(request, progress);
+      return output.created(options.output, store, backup, progress);
     }
   }
 

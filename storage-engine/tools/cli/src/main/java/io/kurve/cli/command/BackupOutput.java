@@ -21,8 +21,8 @@ record BackupOutput(Console console) {
     return new TransferProgress(console, activity);
   }
 
-  int created(OutputOption output, BackupBucket bucket, Backup backup, TransferProgress progress) {
-    bucket.warnings().forEach(progress::warn);
+  int created(OutputOption output, BackupStore store, Backup backup, TransferProgress progress) {
+    store.warnings().forEach(progress::warn);
     // Only after success: Kubernetes reports a failed command's log only if this file is empty.
     Optional.ofNullable(System.getenv("KURVE_WARNINGS_FILE"))
         .map(Path::of)
@@ -58,9 +58,9 @@ record BackupOutput(Console console) {
     return show(output, view, view.title() + " is intact");
   }
 
-  int deleted(OutputOption output, BackupBucket bucket, Backups.Deletion deletion, String ifNone) {
+  int deleted(OutputOption output, BackupStore store, Backups.Deletion deletion, String ifNone) {
     List<String> warnings =
-        Stream.concat(deletion.warnings().stream(), bucket.warnings().stream()).toList();
+        Stream.concat(deletion.warnings().stream(), store.warnings().stream()).toList();
     warnings.forEach(warning -> console.progress("warning: " + warning));
     List<BackupView> deleted = views(deletion.deleted());
     return show(

@@ -9,11 +9,10 @@ import picocli.CommandLine.Option;
 
 /** Chooses backups by the time of their snapshots. */
 final class BackupTimeOptions {
-  @Option(
-      names = "--as-of",
-      paramLabel = "TIME",
-      description =
-          "only backups of snapshots taken up to this second, such as 2030-01-31T12:00:00Z")
+  static final String AS_OF_HELP =
+      "only backups of snapshots taken up to this second, such as 2030-01-31T12:00:00Z";
+
+  @Option(names = "--as-of", paramLabel = "TIME", description = AS_OF_HELP)
   @Nullable Instant asOf;
 
   @Option(

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description = {
-      "Backs up snapshots of file systems to S3, and restores them into new file systems.",
+      "Backs up snapshots of file systems to S3 or a folder, and restores them into new file systems.",
       "Only create and restore need a cluster."
     },
     synopsisSubcommandLabel = "COMMAND",
@@ -76,13 +76,13 @@ final class FsBackupCommand {
     BackupName name = backupName(snapshot);
     BackupCreator.Request request =
         new BackupCreator.Request(name, labels.labels(), key.read(), full);
-    try (BackupBucket bucket = options.bucket();
+    try (BackupStore store = options.openToChange();
         FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {
       FileSystemSnapshot found =
           await(connection.mds().fileSystemSnapshotByName(name.volume(), name.snapshot()));
       TransferProgress progress = output.progress("backing up " + snapshot);
       Backup backup =
-          new FileSystemBackups(bucket.repository())
+          new FileSystemBackups(store.repository())
               .create(
                   request,
                   connection.cluster(),
@@ -90,7 +90,7 @@ final class FsBackupCommand {
                   await(connection.mds().listFileSystemSnapshots(Optional.of(found.fileSystem()))),
                   connection,
                   progress);
-      return output.created(options.output, bucket, backup, progress);
+      return output.created(options.output, store, backup, progress);
     }
   }
 
@@ -132,10 +132,12 @@ final class FsBackupCommand {
             Optional.ofNullable(dataUrl).map(Bucket::parse),
             Optional.ofNullable(masterKey).map(MasterKeyName::parse),
             earlyReplies);
-    try (BackupBucket bucket = options.bucket();
+    try (BackupStore store = options.openToRead();
         FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {
+      RestoreCleanup cleanup = new RestoreCleanup(connection, session.console());
+      cleanup.before(name);
       FileSystemBackups.Restored restored =
-          new FileSystemBackups(bucket.repository())
+          new FileSystemBackups(store.repository())
               .restore(
                   selection,
                   connection,
@@ -143,6 +145,7 @@ final class FsBackupCommand {
                   key.read(),
                   connection,
                   output.progress("restoring " + selection.name()));
+      cleanup.after(restored.fileSystem());
       RestoreView view =
           new RestoreView(BackupView.of(restored.backup()), name, restored.fileSystem().id());
       return output.show(

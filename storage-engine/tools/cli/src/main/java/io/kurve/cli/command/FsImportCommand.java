@@ -56,7 +56,12 @@ final class FsImportCommand implements Callable<Integer> {
 
   @Mixin PoolOption pool = new PoolOption();
   @Mixin EncryptionOption key = new EncryptionOption();
-  @Mixin BackupOptions options = new BackupOptions();
+
+  @Option(names = "--s3", required = true, paramLabel = "URL", description = BackupBucket.URL_HELP)
+  String url = "";
+
+  @Mixin ClusterOptions cluster = new ClusterOptions();
+  @Mixin OutputOption format = new OutputOption();
 
   FsImportCommand(Session session) {
     this.session = session;
@@ -70,15 +75,17 @@ final class FsImportCommand implements Callable<Integer> {
     Importer.Choice choice =
         new Importer.Choice(
             name, Optional.ofNullable(uuid), Optional.ofNullable(id).map(BackupId::new));
-    String target = pool.existing(() -> session.servers(options.cluster));
+    String target = pool.existing(() -> session.servers(cluster));
     BackupOutput output = new BackupOutput(session.console());
-    try (BackupBucket bucket = options.bucket();
-        FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {
+    try (BackupBucket bucket = BackupBucket.open(url, cluster);
+        FileSystemConnection connection = new FileSystemConnection(session, cluster)) {
+      RestoreCleanup cleanup = new RestoreCleanup(connection, session.console());
+      cleanup.before(newName);
       FileSystemBackups.Restored imported =
           new Importer(bucket.repository())
               .importPoint(
                   choice,
-                  Bucket.parse(options.url),
+                  Bucket.parse(url),
                   connection,
                   newName,
                   target,
@@ -86,9 +93,10 @@ final class FsImportCommand implements Callable<Integer> {
                   Optional.ofNullable(masterKey).map(MasterKeyName::parse),
                   earlyReplies,
                   output.progress("importing " + name));
+      cleanup.after(imported.fileSystem());
       BackupView point = BackupView.of(imported.backup());
       return output.show(
-          options.output,
+          format,
           FileSystemView.of(imported.fileSystem()),
           "file system %s is imported from recovery point %s of %s"
               .formatted(newName, point.name(), Moment.toHuman(point.taken().orElseThrow())));

@@ -129,20 +129,18 @@ public final class MetadataCommand {
 
   /** A bucket in place of the file. */
   static final class BucketOptions {
-    @Option(names = "--s3", paramLabel = "URL", description = BackupBucket.URL_HELP)
-    @Nullable String url;
-
+    @Mixin BackupStoreOptions place = new BackupStoreOptions();
     @Mixin EncryptionOption key = new EncryptionOption();
 
     /**
      * @param hasBucketOption whether the command was given an option of its own that needs a bucket
      */
     Path requireOnly(@Nullable Path file, boolean hasBucketOption) {
-      if (file == null || url != null || key.file != null || hasBucketOption) {
+      if (file == null || place.isGiven() || key.file != null || hasBucketOption) {
         throw new KurveException(
             ErrorCode.INVALID_ARGUMENT,
             "the metadata needs either a file or a bucket",
-            "give FILE, or --s3 URL; only a bucket takes --encryption-key-file, --keep and --id");
+            "give FILE, --s3 URL or --folder PATH; only a bucket or a folder takes --encryption-key-file, --keep and --id");
       }
       return file;
     }
@@ -151,7 +149,7 @@ public final class MetadataCommand {
   @Command(
       name = "export",
       description = {
-        "Writes a consistent snapshot of all of a cluster's metadata to a new file, or to a bucket.",
+        "Writes a consistent snapshot of all of a cluster's metadata to a new file, a bucket or a backup folder.",
         "The command reads the metadata store directly, so it works with or without a"
             + " running MDS. Run it on the machine that has the embedded store, or on one that"
             + " can reach etcd."
@@ -176,8 +174,8 @@ public final class MetadataCommand {
       @Mixin OutputOption output)
       throws IOException {
     CopyView copy =
-        file == null && s3.url != null
-            ? exportToBucket(store, s3.url, s3.key.read(), keep == null ? DEFAULT_KEEP : keep)
+        file == null && s3.place.isGiven()
+            ? exportToBucket(store, s3.place, s3.key.read(), keep == null ? DEFAULT_KEEP : keep)
             : exportToFile(store, s3.requireOnly(file, keep != null));
     session.print(
         output,
@@ -193,15 +191,16 @@ public final class MetadataCommand {
   }
 
   private CopyView exportToBucket(
-      StoreOptions store, String url, Optional<EncryptionKey> key, int keep) throws IOException {
-    try (BackupBucket bucket = new BackupBucket(url, Optional.of(store.playground()))) {
+      StoreOptions store, BackupStoreOptions place, Optional<EncryptionKey> key, int keep)
+      throws IOException {
+    try (BackupStore bucket = place.open(Optional.of(store.playground()), /* changes= */ true)) {
       MetadataFiles.Export export = MetadataFiles.export(store.arguments());
       MetadataCopies.requireFits(export.sizeBytes(), Runtime.getRuntime().maxMemory());
       MetadataCopies.Copy copy =
           new MetadataCopies(bucket.repository(), export.summary().cluster())
               .add(export.content(), key, keep);
       bucket.warnings().forEach(warning -> session.console().progress("warning: " + warning));
-      return CopyView.of(bucket.urlOf(copy.key()), export.summary());
+      return CopyView.of(bucket.locationOf(copy.key()), export.summary());
     }
   }
 
@@ -231,9 +230,9 @@ public final class MetadataCommand {
       @Mixin OutputOption output)
       throws IOException {
     CopyView copy =
-        file == null && s3.url != null
+        file == null && s3.place.isGiven()
             ? importFromBucket(
-                store, s3.url, s3.key.read(), Optional.ofNullable(id).map(BackupId::new))
+                store, s3.place, s3.key.read(), Optional.ofNullable(id).map(BackupId::new))
             : importFromFile(store, s3.requireOnly(file, id != null));
     session.print(
         output,
@@ -249,13 +248,16 @@ public final class MetadataCommand {
   }
 
   private static CopyView importFromBucket(
-      StoreOptions store, String url, Optional<EncryptionKey> key, Optional<BackupId> id)
+      StoreOptions store,
+      BackupStoreOptions place,
+      Optional<EncryptionKey> key,
+      Optional<BackupId> id)
       throws IOException {
-    try (BackupBucket bucket = new BackupBucket(url, Optional.of(store.playground()))) {
+    try (BackupStore bucket = place.open(Optional.of(store.playground()), /* changes= */ false)) {
       MetadataCopies copies =
           new MetadataCopies(bucket.repository(), MetadataFiles.clusterOf(store.arguments()));
       MetadataCopies.Copy copy = copies.find(id);
-      String source = bucket.urlOf(copy.key());
+      String source = bucket.locationOf(copy.key());
       return CopyView.of(
           source,
           MetadataFiles.importFrom(

@@ -21,8 +21,8 @@ record StoredBackupActions(BackupOutput output, Function<Repository, StoredBacku
       BackupTimeOptions time,
       String otherKindHint)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      StoredBackups stored = in(bucket);
+    try (BackupStore store = options.openToRead()) {
+      StoredBackups stored = in(store);
       return output.listed(
           options.output,
           stored.list(name, labels),
@@ -33,20 +33,20 @@ record StoredBackupActions(BackupOutput output, Function<Repository, StoredBacku
   }
 
   int verify(BackupOptions options, Selection selection, EncryptionOption key) throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
+    try (BackupStore store = options.openToRead()) {
       return output.verified(
           options.output,
-          in(bucket)
+          in(store)
               .verify(selection, key.read(), output.progress("verifying " + selection.name())));
     }
   }
 
   int delete(BackupOptions options, Selection selection, Duration abandonAfter) throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
+    try (BackupStore store = options.openToChange()) {
       return output.deleted(
           options.output,
-          bucket,
-          in(bucket).delete(selection, abandonAfter),
+          store,
+          in(store).delete(selection, abandonAfter),
           "backup " + selection.name() + " is deleted");
     }
   }
@@ -58,16 +58,16 @@ record StoredBackupActions(BackupOutput output, Function<Repository, StoredBacku
       int keep,
       Duration abandonAfter)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
+    try (BackupStore store = options.openToChange()) {
       return output.deleted(
           options.output,
-          bucket,
-          in(bucket).prune(name, labels, keep, abandonAfter),
+          store,
+          in(store).prune(name, labels, keep, abandonAfter),
           "no backup needs to be deleted");
     }
   }
 
-  private StoredBackups in(BackupBucket bucket) {
-    return kind.apply(bucket.repository());
+  private StoredBackups in(BackupStore store) {
+    return kind.apply(store.repository());
   }
 }

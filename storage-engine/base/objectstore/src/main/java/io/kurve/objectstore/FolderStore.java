@@ -1,0 +1,372 @@
+package io.kurve.objectstore;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.object.InspectableStore;
+import io.kurve.core.object.InspectableStore.Listed;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Objects as files, on a local disk or a share (rule R12). A file gets its name only when it is
+ * complete and synced. The store never creates its root, so a share that is not mounted is an
+ * error. It never removes a directory either, so a writer's directory cannot vanish.
+ */
+public final class FolderStore implements InspectableStore, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(FolderStore.class);
+  private static final String UPLOADS = ".uploads";
+  private static final Duration MAX_UPLOAD_AGE = Duration.ofDays(1);
+  private static final int DIRECTORY_MODE_BITS = 02777;
+  private static final int FILE_MODE_BITS = 0666;
+  private static final int MAX_THREADS = 16;
+  private static final int MAX_READINGS = 50;
+
+  /** The JDK copies each transfer through a direct buffer, which the thread then keeps. */
+  private static final int MAX_TRANSFER_BYTES = 1 << 20;
+
+  /** Java reports no errno, so a failed write with less space than this counts as a full disk. */
+  private static final long MIN_FREE_BYTES = 32 << 20;
+
+  /** Reads the names in a directory, in any order. */
+  public interface DirectoryReader {
+    Set<String> names(Path directory) throws IOException;
+  }
+
+  private interface FileCall<T> {
+    T run() throws IOException;
+  }
+
+  private final Path root;
+  private final String rootKey;
+  private final DirectoryReader directories;
+  private final Set<Path> durableDirectories = ConcurrentHashMap.newKeySet();
+
+  /** Not virtual threads, because file I/O would hold their few carriers. */
+  private final ExecutorService threads =
+      Executors.newFixedThreadPool(
+          MAX_THREADS, Thread.ofPlatform().name("folder-", 0).daemon().factory());
+
+  /**
+   * @param rootKey the existing directory below {@code parent} with which all keys begin, with its
+   *     slash
+   */
+  public FolderStore(Path parent, String rootKey) {
+    this(parent, rootKey, FolderStore::readOnce);
+  }
+
+  public FolderStore(Path parent, String rootKey, DirectoryReader directories) {
+    this.root = parent.resolve(rootKey).toAbsolutePath();
+    this.rootKey = rootKey;
+    this.directories = directories;
+    requireRoot();
+  }
+
+  private void requireRoot() {
+    if (!Files.isDirectory(root)) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "the backup folder " + root + " is missing or inaccessible",
+          "mount the share; if it has never held backups, create this folder on it");
+    }
+  }
+
+  @Override
+  public boolean mayHideFolders() {
+    return true;
+  }
+
+  @Override
+  public CompletionStage<Void> put(String key, ByteBuffer content) {
+    return change(
+        key,
+        () -> {
+          Path file = pathOf(key);
+          Path directory = Objects.requireNonNull(file.getParent());
+          Path upload =
+              createDirectory(root.resolve(UPLOADS)).resolve(UUID.randomUUID().toString());
+          createDirectory(directory);
+          try {
+            write(upload, content.slice());
+            inheritAccess(upload, FILE_MODE_BITS);
+            Files.move(upload, file, StandardCopyOption.ATOMIC_MOVE);
+          } catch (IOException failure) {
+            // Before the deletion frees space.
+            KurveException explained = explain("write", key, failure);
+            Files.deleteIfExists(upload);
+            throw explained;
+          }
+          sync(directory);
+          return true;
+        });
+  }
+
+  private static void write(Path file, ByteBuffer content) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      int done = 0;
+      while (done < content.limit()) {
+        done +=
+            channel.write(
+                content.slice(done, Math.min(MAX_TRANSFER_BYTES, content.limit() - done)));
+      }
+      channel.force(true);
+    }
+  }
+
+  private Path createDirectory(Path directory) throws IOException {
+    if (!directory.equals(root) && !durableDirectories.contains(directory)) {
+      Path parent = createDirectory(Objects.requireNonNull(directory.getParent()));
+      try {
+        inheritAccess(Files.createDirectory(directory), DIRECTORY_MODE_BITS);
+      } catch (FileAlreadyExistsException _) {
+        // The command that has created it may not have synced it yet.
+      }
+      sync(parent);
+      durableDirectories.add(directory);
+    }
+    return directory;
+  }
+
+  /** Otherwise a command that root runs would lock out the Jobs, which have another user. */
+  private void inheritAccess(Path path, int modeBits) throws IOException {
+    Files.readAttributes(root, "unix:mode,gid,uid")
+        .forEach((name, value) -> {
+          try {
+            Files.setAttribute(
+                path, "unix:" + name, name.equals("mode") ? (Integer) value & modeBits : value);
+          } catch (IOException refused) {
+            LOG.debug("{} keeps its own {}", path, name, refused);
+          }
+        });
+  }
+
+  private static void sync(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory)) {
+      channel.force(true);
+    }
+  }
+
+  @Override
+  public CompletionStage<ByteBuffer> get(String key, long offset, int length) {
+    return call(
+        "read",
+        key,
+        () -> {
+          try (FileChannel channel = FileChannel.open(pathOf(key))) {
+            ByteBuffer content =
+                ByteBuffer.allocate(Math.clamp(channel.size() - offset, 0, length));
+            int done = 0;
+            while (done < content.limit()) {
+              int count =
+                  channel.read(
+                      content.slice(done, Math.min(MAX_TRANSFER_BYTES, content.limit() - done)),
+                      offset + done);
+              if (count < 0) {
+                break;
+              }
+              done += count;
+            }
+            return content.limit(done);
+          } catch (NoSuchFileException missing) {
+            requireRoot();
+            throw new KurveException(
+                ErrorCode.NOT_FOUND, pathOf(key) + " does not exist", "check the name", missing);
+          }
+        });
+  }
+
+  @Override
+  public CompletionStage<Void> delete(String key) {
+    return change(
+        key,
+        () -> {
+          Path file = pathOf(key);
+          if (Files.deleteIfExists(file)) {
+            // The order of deletions must survive a crash: a tombstone goes last.
+            sync(Objects.requireNonNull(file.getParent()));
+          }
+          requireRoot();
+          return true;
+        });
+  }
+
+  /** Deletes the temporary files of commands that were killed at least a day ago. */
+  public CompletionStage<Void> deleteOldUploads(Instant now) {
+    return change(
+        rootKey + UPLOADS,
+        () -> {
+          Path uploads = root.resolve(UPLOADS);
+          for (String name : names(uploads)) {
+            if (attributes(uploads.resolve(name))
+                .filter(
+                    file -> file.lastModifiedTime().toInstant().plus(MAX_UPLOAD_AGE).isBefore(now))
+                .isPresent()) {
+              Files.deleteIfExists(uploads.resolve(name));
+            }
+          }
+          return true;
+        });
+  }
+
+  @Override
+  public CompletionStage<List<Listed>> inspect(String prefix, String after, int limit) {
+    return call(
+        "list",
+        prefix,
+        () -> {
+          List<Listed> page = new ArrayList<>();
+          // Holds names whose type is not known yet, and directories with their slash.
+          Queue<String> pending = new PriorityQueue<>();
+          pending.add(
+              rootKey.startsWith(prefix)
+                  ? rootKey
+                  : prefix.substring(0, prefix.lastIndexOf('/') + 1));
+          while (!pending.isEmpty() && page.size() < limit) {
+            String key = pending.remove();
+            if (key.endsWith("/")) {
+              stableNames(pathOf(key)).stream()
+                  .map(name -> key + name)
+                  // '0' follows '/', so the second test keeps a directory that has later keys.
+                  .filter(child -> child.startsWith(prefix) && (child + "0").compareTo(after) > 0)
+                  .forEach(pending::add);
+              continue;
+            }
+            Optional<BasicFileAttributes> file = attributes(pathOf(key));
+            if (file.filter(BasicFileAttributes::isDirectory).isPresent()) {
+              pending.add(key + "/");
+            } else if (key.compareTo(after) > 0) {
+              // Also if it has just been deleted, because the reading may have missed its
+              // replacement.
+              page.add(new Listed(key, file.map(BasicFileAttributes::size).orElse(0L), false));
+            }
+          }
+          requireRoot();
+          return page;
+        });
+  }
+
+  /** One reading of a changing directory can miss both a deleted entry and its replacement. */
+  private List<String> stableNames(Path directory) throws IOException {
+    Set<String> previous = names(directory);
+    for (int reading = 1; reading < MAX_READINGS; reading++) {
+      Set<String> current = names(directory);
+      if (current.equals(previous)) {
+        // Shares have hidden entries of their own, such as .snapshot.
+        return current.stream().filter(name -> !name.startsWith(".")).toList();
+      }
+      previous = current;
+    }
+    throw new IOException("the directory has changed during each of " + MAX_READINGS + " readings");
+  }
+
+  private Set<String> names(Path directory) throws IOException {
+    try {
+      return directories.names(directory);
+    } catch (NoSuchFileException _) {
+      requireRoot();
+      return Set.of();
+    }
+  }
+
+  private static Set<String> readOnce(Path directory) throws IOException {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+      Set<String> names = new HashSet<>();
+      entries.forEach(entry -> names.add(String.valueOf(entry.getFileName())));
+      return names;
+    } catch (DirectoryIteratorException failure) {
+      throw new IOException(failure.getMessage(), failure);
+    }
+  }
+
+  private static Optional<BasicFileAttributes> attributes(Path file) throws IOException {
+    try {
+      return Optional.of(Files.readAttributes(file, BasicFileAttributes.class));
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+  }
+
+  private Path pathOf(String key) {
+    if (!key.startsWith(rootKey) || key.contains("/..") || key.contains("//")) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT, "the key " + key + " lies outside " + root, "use a bucket");
+    }
+    return root.resolve(key.substring(rootKey.length()));
+  }
+
+  private CompletionStage<Void> change(String key, FileCall<Boolean> work) {
+    return call("write", key, work).thenAccept(_ -> {});
+  }
+
+  private <T> CompletionStage<T> call(String verb, String key, FileCall<T> work) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return work.run();
+          } catch (IOException failure) {
+            throw explain(verb, key, failure);
+          }
+        },
+        threads);
+  }
+
+  private KurveException explain(String verb, String key, IOException failure) {
+    requireRoot();
+    durableDirectories.clear();
+    boolean writes = verb.equals("write");
+    String text = "cannot %s %s in %s: ".formatted(verb, key, root.getParent());
+    if (failure instanceof AccessDeniedException || (writes && !Files.isWritable(root))) {
+      return new KurveException(
+          ErrorCode.REFUSED,
+          text + "access is denied, or the share is read-only",
+          "give this user write access to " + root,
+          failure);
+    }
+    if (writes && root.toFile().getUsableSpace() < MIN_FREE_BYTES) {
+      return new KurveException(
+          ErrorCode.NO_SPACE,
+          text + "the file system is full",
+          "free space on it or delete old backups, and repeat the command",
+          failure);
+    }
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        text + failure.getMessage(),
+        "check the share and its quota, and repeat the command",
+        failure);
+  }
+
+  @Override
+  public void close() {
+    threads.shutdown();
+  }
+}

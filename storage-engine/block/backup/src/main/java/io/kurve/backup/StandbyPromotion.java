@@ -1,0 +1,217 @@
+package io.kurve.backup;
+
+import static io.kurve.core.failure.Stages.await;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.StandbyPoint;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.unit.Moment;
+import java.time.Instant;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Turns standby volumes into ordinary ones that show one instant, without the bucket.
+ *
+ * <pre>
+ *   fence ─► undo the writes after the chosen point ─► delete newer points ─► rename ─► delete all points
+ * </pre>
+ *
+ * Each step ends for all volumes before the next begins. A renamed volume's newest point therefore
+ * tells a repeated command which instant was chosen (rule R10).
+ */
+public final class StandbyPromotion {
+  /**
+   * @param taken empty if no volume was a standby any more
+   */
+  public record Promoted(List<Volume> volumes, Optional<Instant> taken) {}
+
+  private final ClusterAccess cluster;
+  private final Executor threads;
+  private final Progress progress;
+
+  /**
+   * @param threads must not queue tasks
+   */
+  public StandbyPromotion(ClusterAccess cluster, Executor threads, Progress progress) {
+    this.cluster = cluster;
+    this.threads = threads;
+    this.progress = progress;
+  }
+
+  /**
+   * @param asOf the latest acceptable instant
+   */
+  public Promoted promote(List<String> names, Optional<Instant> asOf) {
+    List<VolumeAdmin.VolumeUse> all = await(cluster.volumes().list());
+    Map<String, VolumeAdmin.VolumeUse> members = new LinkedHashMap<>();
+    names.forEach(name -> members.computeIfAbsent(name, _ -> find(all, name)));
+    Map<String, Volume> promoted = new LinkedHashMap<>();
+    members.forEach((name, use) -> promoted.put(name, use.volume()));
+    List<String> waiting =
+        members.keySet().stream()
+            .filter(name -> StandbyVolume.active(all, name).isEmpty())
+            .toList();
+    Optional<Instant> taken = Optional.empty();
+    if (!waiting.isEmpty()) {
+      // Before the fence, so that a refused command does not end a running restore.
+      Instant instant = commonInstant(promoted, asOf);
+      taken = Optional.of(instant);
+      members.keySet().retainAll(waiting);
+      promoted.putAll(switchOver(members, instant));
+    }
+    promoted.values().forEach(volume -> deletePointsAfter(volume, Instant.MIN));
+    return new Promoted(List.copyOf(promoted.values()), taken);
+  }
+
+  private VolumeAdmin.VolumeUse find(List<VolumeAdmin.VolumeUse> all, String name) {
+    String standbyName = StandbyVolume.nameFor(name);
+    Optional<VolumeAdmin.VolumeUse> standby =
+        StandbyVolume.active(all, standbyName)
+            .or(() ->
+                StandbyVolume.inRecycleBin(cluster, all, standbyName)
+                    .map(deleted -> await(cluster.volumes().undelete(deleted.id(), standbyName)))
+                    .map(volume ->
+                        new VolumeAdmin.VolumeUse(
+                            volume, List.of(), Optional.empty(), Optional.empty())));
+    Optional<VolumeAdmin.VolumeUse> named = StandbyVolume.active(all, name);
+    if (standby.isPresent() && named.isPresent()) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          "standby %s cannot be promoted, because another volume has the name %s"
+              .formatted(standbyName, name),
+          "delete that volume first");
+    }
+    if (standby.isEmpty()
+        && name.startsWith(StandbyPoint.VOLUME_PREFIX)
+        && name.matches(".*-[0-9a-f]{12}")) {
+      // Taking it for a promoted volume would delete its points.
+      named = Optional.empty();
+    }
+    return Stream.concat(standby.stream(), named.stream())
+        .findFirst()
+        .orElseThrow(() ->
+            new KurveException(
+                ErrorCode.NOT_FOUND,
+                "there is no standby of " + name,
+                "give the name NEW of `kurve backup restore --standby`"));
+  }
+
+  private Instant commonInstant(Map<String, Volume> members, Optional<Instant> asOf) {
+    Map<String, List<Instant>> times = new LinkedHashMap<>();
+    members.forEach((name, volume) ->
+        times.put(
+            name,
+            StandbyPoint.list(cluster.snapshots(), volume.id()).reversed().stream()
+                .limit(volume.name().equals(name) ? 1 : Long.MAX_VALUE)
+                .map(StandbyPoint::taken)
+                .toList()));
+    return times.values().stream()
+        .flatMap(List::stream)
+        .filter(time -> !time.isAfter(asOf.orElse(Instant.MAX)))
+        .filter(time -> times.values().stream().allMatch(own -> own.contains(time)))
+        .max(Comparator.naturalOrder())
+        .orElseThrow(() ->
+            new KurveException(
+                ErrorCode.NOT_FOUND,
+                "no instant%s is completely applied to every named standby: %s"
+                    .formatted(
+                        asOf.map(limit -> " up to " + Moment.toHuman(limit)).orElse(""),
+                        times.entrySet().stream()
+                            .map(one -> describe(one.getKey(), one.getValue()))
+                            .collect(Collectors.joining("; "))),
+                "apply the backups of one group of snapshots to all of them, or promote them one by one"));
+  }
+
+  private static String describe(String name, List<Instant> newestFirst) {
+    return newestFirst.isEmpty()
+        ? name + " has none"
+        : "%s has %d, from %s to %s"
+            .formatted(name, newestFirst.size(), newestFirst.getLast(), newestFirst.getFirst());
+  }
+
+  private Map<String, Volume> switchOver(
+      Map<String, VolumeAdmin.VolumeUse> standbys, Instant instant) {
+    Map<String, StandbyVolume> held = new ConcurrentSkipListMap<>();
+    try {
+      // In parallel, because each fence and each snapshot can take seconds.
+      Workers copies = new Workers(threads);
+      new Workers(threads)
+          .forEach(
+              List.copyOf(standbys.entrySet()),
+              standby -> {
+                StandbyVolume volume = new StandbyVolume(cluster, standby.getValue());
+                held.put(standby.getKey(), volume);
+                undoWritesAfter(volume, instant, copies);
+              });
+      standbys.values().forEach(use -> deletePointsAfter(use.volume(), instant));
+      Map<String, Volume> renamed = new TreeMap<>();
+      held.forEach((name, volume) -> renamed.put(name, volume.rename(name)));
+      return renamed;
+    } finally {
+      held.values().forEach(StandbyVolume::close);
+    }
+  }
+
+  /** A rollback would reserve the volume's space a second time. */
+  private void undoWritesAfter(StandbyVolume volume, Instant instant, Workers workers) {
+    StandbyPoint point =
+        volume.points().stream()
+            .filter(one -> one.taken().equals(instant))
+            .findFirst()
+            .orElseThrow(() ->
+                new KurveException(
+                    ErrorCode.IN_USE,
+                    "another command has deleted the chosen snapshot of volume "
+                        + volume.blocks().volume().name(),
+                    "repeat the promotion"));
+    IntFunction<BitSet> changes =
+        volume.changesSince(Optional.of(point), new Workers(threads), progress);
+    List<Integer> segments =
+        IntStream.range(0, volume.segments())
+            .filter(segment -> !changes.apply(segment).isEmpty())
+            .boxed()
+            .toList();
+    if (segments.isEmpty()) {
+      return;
+    }
+    VolumePatcher patcher = new VolumePatcher(volume.blocks());
+    Volume hidden =
+        await(cluster.snapshots().createReader(volume.requestId("reader"), point.snapshot().id()));
+    try (TemporaryVolume reader = new TemporaryVolume(cluster, hidden)) {
+      SnapshotReader source = new SnapshotReader(reader.open());
+      for (int segment : segments) {
+        Place place = Place.ofSegment(segment);
+        BitSet changed = changes.apply(segment);
+        BitSet old =
+            Bitmaps.intersection(
+                changed, StandbyVolume.blocksBelow(point.snapshot().sizeBytes(), segment));
+        workers.forEach(
+            VolumePatcher.spans(old),
+            span ->
+                workers.withBuffer(
+                    () -> patcher.patch(place, span, old, source.read(place, span, old))));
+        patcher.zero(place, Bitmaps.difference(changed, old), workers);
+      }
+    }
+  }
+
+  private void deletePointsAfter(Volume volume, Instant instant) {
+    StandbyPoint.list(cluster.snapshots(), volume.id()).stream()
+        .filter(point -> point.taken().isAfter(instant))
+        .forEach(point -> await(cluster.snapshots().deleteSnapshot(point.snapshot().id())));
+  }
+}

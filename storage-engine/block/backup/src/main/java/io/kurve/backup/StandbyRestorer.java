@@ -1,0 +1,259 @@
+package io.kurve.backup;
+
+import static io.kurve.core.failure.Stages.await;
+
+import io.kurve.client.BlockVolume;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.StandbyPoint;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.unit.Geometry;
+import io.kurve.core.unit.Moment;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+
+/**
+ * Applies backups to a standby volume. Each run ends with a {@link StandbyPoint}, which is the base
+ * of the next run, and to which a {@link StandbyPromotion} returns (ADR 212).
+ */
+public final class StandbyRestorer {
+  private static final int SOURCE_DIGITS = 8;
+  private static final int MAX_POINTS_WITHOUT_WARNING = 32;
+
+  /**
+   * @param name a valid volume name, which the promotion gives to the volume
+   * @param keep the number of points that stay; empty: all (rule R7)
+   */
+  public record Request(
+      Selection backup,
+      String name,
+      String pool,
+      Optional<EncryptionKey> key,
+      EncryptedVolumes.Choice encryption,
+      Optional<Integer> keep) {}
+
+  private final Repository repository;
+  private final ClusterAccess cluster;
+  private final Request request;
+  private final Progress progress;
+  private final String standbyName;
+
+  public StandbyRestorer(
+      Repository repository, ClusterAccess cluster, Request request, Progress progress) {
+    this.repository = repository;
+    this.cluster = cluster;
+    this.request = request;
+    this.progress = progress;
+    this.standbyName = StandbyVolume.nameFor(request.name());
+  }
+
+  public BackupRestorer.Restored run() {
+    try (Download download = open(request.backup())) {
+      Description backup = download.description();
+      Optional<VolumeAdmin.VolumeUse> existing = find();
+      // Before the fence, so that a mistaken command does not end a running one.
+      existing.map(VolumeAdmin.VolumeUse::volume).ifPresent(volume -> prepare(volume, backup));
+      try (StandbyVolume volume =
+          new StandbyVolume(cluster, existing.orElseGet(() -> create(backup)))) {
+        Optional<StandbyPoint> base = baseFor(volume.points(), backup);
+        // Otherwise the source's pruning could take the backup that the next run continues from.
+        download.setKeepsLease(
+            base.map(point -> point.backup().equals(backup.id().value())).orElse(true));
+        if (base.isEmpty()) {
+          fill(volume, download, existing.isEmpty());
+        } else if (base.get().taken().isBefore(backup.source().taken())) {
+          // Also first, because the volume may have reached its limit of snapshots.
+          request.keep().ifPresent(_ -> expire(volume.points()));
+          advance(volume, download, base.get());
+        }
+        expire(volume.points());
+        return new BackupRestorer.Restored(download.backup(), volume.blocks().volume());
+      }
+    }
+  }
+
+  private Download open(Selection selection) {
+    return new Download(
+        repository, selection, request.key(), cluster.id() + "/" + standbyName, progress);
+  }
+
+  private Optional<VolumeAdmin.VolumeUse> find() {
+    List<VolumeAdmin.VolumeUse> all = await(cluster.volumes().list());
+    if (StandbyVolume.active(all, request.name()).isPresent()) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          "volume "
+              + request.name()
+              + " exists already, and a standby never changes a promoted volume",
+          "choose another name, or delete the volume first");
+    }
+    if (StandbyVolume.inRecycleBin(cluster, all, standbyName).isPresent()) {
+      throw new KurveException(
+          ErrorCode.IN_USE,
+          "standby volume "
+              + standbyName
+              + " is in the recycle bin, perhaps after an interrupted promotion",
+          "repeat `kurve backup promote`, or start afresh after `kurve backup abandon %s --standby`"
+              .formatted(request.name()));
+    }
+    return StandbyVolume.active(all, standbyName);
+  }
+
+  private VolumeAdmin.VolumeUse create(Description backup) {
+    EncryptedVolumes.requireConsent(backup, request.encryption());
+    Description.Shape shape = backup.shape();
+    VolumeAdmin.NewVolume wanted =
+        new VolumeAdmin.NewVolume(
+            standbyName,
+            shape.sizeBytes(),
+            shape.logicalBlockBytes(),
+            shape.shared(),
+            request.pool(),
+            request.encryption().masterKey());
+    Volume created =
+        await(cluster.volumes().create("standby-" + repository.newId(Stream.empty()), wanted));
+    return new VolumeAdmin.VolumeUse(created, List.of(), Optional.empty(), Optional.empty());
+  }
+
+  /** Refuses a backup that does not fit the volume, and grows the volume. */
+  private void prepare(Volume volume, Description backup) {
+    var _ = baseFor(StandbyPoint.list(cluster.snapshots(), volume.id()), backup);
+    Description.Shape shape = backup.shape();
+    if (shape.logicalBlockBytes() != volume.logicalBlockBytes()
+        || shape.shared() != volume.shared()
+        || (volume.formatted().isPresent() && !volume.formatted().equals(shape.formatted()))) {
+      throw ofAnotherVolume(backup);
+    }
+    Optional<MasterKeyName> masterKey = request.encryption().masterKey();
+    if ((masterKey.isPresent() && !masterKey.equals(volume.masterKey()))
+        || !List.of(Pool.DEFAULT, volume.pool()).contains(request.pool())) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the standby of " + request.name() + " was created with another pool or master key",
+          "give the options of its first run, or choose another name");
+    }
+    EncryptedVolumes.requireConsent(
+        backup,
+        new EncryptedVolumes.Choice(volume.masterKey(), request.encryption().allowsPlaintext()));
+    if (shape.sizeBytes() > volume.sizeBytes()) {
+      var _ = await(cluster.volumes().resize(standbyName, shape.sizeBytes()));
+    }
+  }
+
+  /** The newest point. Throws unless the backup may follow it (rule R8). */
+  private Optional<StandbyPoint> baseFor(List<StandbyPoint> points, Description backup) {
+    if (points.isEmpty()) {
+      return Optional.empty();
+    }
+    StandbyPoint base = points.getLast();
+    if (!base.source().equals(sourceOf(backup))) {
+      throw ofAnotherVolume(backup);
+    }
+    if (backup.source().taken().isBefore(base.taken())) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "backup %s is older than the standby of %s, which has the data of %s"
+              .formatted(backup.name(), request.name(), Moment.toHuman(base.taken())),
+          "apply a newer backup, or restore this one under another name");
+    }
+    return Optional.of(base);
+  }
+
+  private KurveException ofAnotherVolume(Description backup) {
+    return new KurveException(
+        ErrorCode.REFUSED,
+        "backup %s is of another volume or cluster than the standby of %s"
+            .formatted(backup.name(), request.name()),
+        "choose another name, or delete the standby with `kurve backup abandon %s --standby`"
+            .formatted(request.name()));
+  }
+
+  private static String sourceOf(Description backup) {
+    String source = backup.source().cluster() + "/" + backup.name().volume();
+    return Sha256.hex(source.getBytes(StandardCharsets.UTF_8)).substring(0, SOURCE_DIGITS);
+  }
+
+  /** The first copy is an ordinary restore, so that it resumes without downloading again. */
+  private void fill(StandbyVolume volume, Download download, boolean isNew) {
+    BlockVolume blocks = volume.blocks();
+    RestoreWriter writer = new RestoreWriter(blocks, download);
+    if ((isNew && blocks.volume().mappedBytes() == 0) || writer.resume()) {
+      writer.run();
+    } else {
+      // The following writes would make another backup's resume point wrong.
+      TemporaryVolume.awaitIo(blocks, blocks.discard(0, Geometry.BLOCK_BYTES));
+      write(volume, download, Optional.empty(), Optional.empty());
+    }
+    finish(volume, download);
+  }
+
+  private void advance(StandbyVolume volume, Download download, StandbyPoint base) {
+    Optional<Download> previous = openBase(base);
+    previous.ifPresent(download::leaseWith);
+    write(volume, download, previous.map(_ -> base), previous.map(Download::reader));
+    finish(volume, download);
+    // Only after success, because the next run needs the same base otherwise.
+    previous.ifPresent(Download::close);
+  }
+
+  private Optional<Download> openBase(StandbyPoint base) {
+    String cause = "it is deleted";
+    for (Catalog.Entry entry : new Catalog(repository).entries(request.backup().name().volume())) {
+      if (entry.id().value().equals(base.backup())) {
+        try {
+          return Optional.of(open(new Selection(entry.name(), Optional.of(entry.id()))));
+        } catch (KurveException unusable) {
+          if (unusable.code() == ErrorCode.UNAVAILABLE) {
+            throw unusable;
+          }
+          cause = unusable.text();
+        }
+      }
+    }
+    progress.warn(
+        "all data is downloaded and compared, because the standby's last backup is unusable: "
+            + cause);
+    return Optional.empty();
+  }
+
+  private void write(
+      StandbyVolume volume,
+      Download download,
+      Optional<StandbyPoint> point,
+      Optional<BackupReader> base) {
+    IntFunction<BitSet> local = volume.changesSince(point, repository.workers(), progress);
+    StandbyWriter writer =
+        new StandbyWriter(volume, download.reader(), base, repository.workers(), progress);
+    download.explainDeletion(() -> writer.run(local));
+  }
+
+  private void finish(StandbyVolume volume, Download download) {
+    Description backup = download.description();
+    backup
+        .shape()
+        .formatted()
+        .ifPresent(made -> await(cluster.recordFileSystem(volume.blocks(), made)));
+    volume.addPoint(
+        StandbyPoint.name(backup.source().taken(), sourceOf(backup), backup.id().value()));
+    download.setKeepsLease(true);
+  }
+
+  private void expire(List<StandbyPoint> points) {
+    points.reversed().stream()
+        .skip(request.keep().orElse(points.size()))
+        .forEach(point -> await(cluster.snapshots().deleteSnapshot(point.snapshot().id())));
+    if (request.keep().isEmpty() && points.size() > MAX_POINTS_WITHOUT_WARNING) {
+      progress.warn(
+          "volume %s has %d snapshots, of at most %d — add --keep N to delete the older ones"
+              .formatted(standbyName, points.size(), Snapshots.MOST_PER_VOLUME));
+    }
+  }
+}

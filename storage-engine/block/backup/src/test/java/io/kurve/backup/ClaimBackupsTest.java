@@ -1,0 +1,93 @@
+package io.kurve.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.metadata.BackupLabelKeys;
+import io.kurve.testkit.volume.VolumeFixture;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+final class ClaimBackupsTest {
+  private final Rig rig = new Rig();
+  private MemoryCluster cluster = rig.cluster;
+  private String schedule = "often";
+
+  /** A size of 0 stands for a schedule without groups. */
+  private void backUp(int run, int groupSize, String... claims) {
+    cluster.time = Optional.of(Instant.ofEpochSecond(run));
+    for (String claim : claims) {
+      cluster.snapshot(
+          cluster.active(claim).orElseGet(() -> cluster.add(VolumeFixture.builder().name(claim))),
+          "" + run);
+      Map<String, String> labels =
+          new TreeMap<>(
+              Map.of(
+                  BackupLabelKeys.NAMESPACE,
+                  "shop",
+                  BackupLabelKeys.CLAIM,
+                  claim,
+                  BackupLabelKeys.SCHEDULE,
+                  schedule));
+      if (groupSize > 0) {
+        labels.put(BackupLabelKeys.GROUP_SIZE, "" + groupSize);
+      }
+      rig.create(
+          rig.bucket,
+          cluster,
+          new BackupCreator.Request(new BackupName(claim, "" + run), labels, rig.key, true));
+    }
+  }
+
+  private List<String> chosen() {
+    return ClaimBackups.choose(
+            rig.list().stream().map(backup -> new ClaimBackups.Candidate(backup, false)).toList())
+        .stream()
+        .map(choice ->
+            choice
+                .backup()
+                .map(one -> one.backup().name().toString())
+                .orElse(choice.claim() + " " + choice.state()))
+        .toList();
+  }
+
+  @Test
+  void r1OnlyACompleteGroupIsChosen() {
+    backUp(1, 2, "data");
+    assertThat(chosen()).as("the chosen backups").containsExactly("data INCOMPLETE");
+    backUp(2, 3, "data", "left", "wal");
+    backUp(3, 2, "data", "wal");
+    backUp(4, 2, "wal", "wal");
+    backUp(5, 2, "data", "wal");
+    rig.put(rig.keys(".*/data/.*\\.5\\.manifest").getFirst(), new byte[1]);
+
+    assertThat(chosen()).containsExactly("data@3", "left SKIPPED", "wal@3");
+  }
+
+  @Test
+  void withoutGroupsEachClaimGetsItsNewestBackupOfAnySchedule() {
+    rig.backUp("unlabelled", 0);
+    backUp(1, 0, "data", "wal");
+    schedule = "nightly";
+    backUp(2, 0, "data");
+
+    assertThat(chosen()).containsExactly("data@2", "wal@1");
+  }
+
+  @Test
+  void r3ASecondScheduleOrClusterFailsTheSearch() {
+    backUp(1, 2, "data", "wal");
+    schedule = "nightly";
+    backUp(2, 0, "data");
+    Rig.assertFails(ErrorCode.INVALID_ARGUMENT, "source.schedule", this::chosen);
+
+    cluster = new MemoryCluster(2);
+    backUp(3, 0, "data");
+    Rig.assertFails(
+        ErrorCode.INVALID_ARGUMENT, "several clusters: " + rig.cluster.id(), this::chosen);
+  }
+}

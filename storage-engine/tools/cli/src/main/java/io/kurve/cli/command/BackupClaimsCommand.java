@@ -1,0 +1,134 @@
+package io.kurve.cli.command;
+
+import io.kurve.backup.Backup;
+import io.kurve.backup.Backups;
+import io.kurve.backup.ClaimBackups;
+import io.kurve.backup.FileSystemBackups;
+import io.kurve.backup.StoredBackups;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.NamespacePatterns;
+import io.kurve.core.text.Table;
+import io.kurve.core.unit.Moment;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code kurve backup claims}. */
+@Command(
+    name = "claims",
+    description = {
+      "Lists the claims that KurveSchedules have backed up, each with the backup that a restore of its namespace would use.",
+      "Of claims that were snapshotted together, only a group with all its backups counts."
+    },
+    mixinStandardHelpOptions = true)
+final class BackupClaimsCommand implements Callable<Integer> {
+  private final Session session;
+
+  @Option(
+      names = "--namespace",
+      paramLabel = "PATTERN",
+      description = "a name, or a pattern such as 'team-*'; can be repeated (default: all)")
+  @Nullable List<String> namespaces;
+
+  @Option(names = "--as-of", paramLabel = "TIME", description = BackupTimeOptions.AS_OF_HELP)
+  @Nullable Instant asOf;
+
+  @Option(
+      names = "--source-cluster",
+      paramLabel = "ID",
+      description = "only the backups that this cluster has made")
+  @Nullable UUID source;
+
+  @Mixin BackupCommand.LabelOptions labels = new BackupCommand.LabelOptions();
+  @Mixin BackupOptions options = new BackupOptions();
+
+  BackupClaimsCommand(Session session) {
+    this.session = session;
+  }
+
+  record ClaimView(
+      String namespace,
+      String name,
+      String state,
+      boolean sharedFileSystem,
+      Optional<BackupView> backup) {
+    static ClaimView of(ClaimBackups.Choice choice) {
+      return new ClaimView(
+          choice.namespace(),
+          choice.claim(),
+          choice.state().name().toLowerCase(Locale.ROOT),
+          choice.backup().filter(ClaimBackups.Candidate::isFileSystem).isPresent(),
+          choice.backup().map(chosen -> BackupView.of(chosen.backup())));
+    }
+  }
+
+  record ClaimsView(List<ClaimView> claims, List<String> warnings) {}
+
+  @Override
+  public Integer call() throws IOException {
+    NamespacePatterns patterns = new NamespacePatterns(namespaces);
+    Optional<KurveException> invalid = patterns.problem("--namespace");
+    if (invalid.isPresent()) {
+      throw invalid.get();
+    }
+    Map<String, String> wanted = labels.labels();
+    List<ClaimBackups.Candidate> candidates = new ArrayList<>();
+    List<String> warnings = new ArrayList<>();
+    try (BackupStore store = options.openToRead()) {
+      for (StoredBackups kind :
+          List.of(new Backups(store.repository()), new FileSystemBackups(store.repository()))) {
+        for (Backup backup : kind.list(Optional.empty(), Map.of())) {
+          ClaimBackups.Candidate candidate =
+              new ClaimBackups.Candidate(backup, kind instanceof FileSystemBackups);
+          // A backup without a description could be of any claim.
+          if (backup.description().isEmpty()
+              || (backup.hasLabels(wanted) && matches(candidate, patterns))) {
+            backup.description().ifPresent(_ -> candidates.add(candidate));
+            backup
+                .problem()
+                .ifPresent(problem ->
+                    warnings.add(
+                        BackupView.of(backup).title() + " is passed over: " + problem.text()));
+          }
+        }
+      }
+    }
+    List<ClaimView> claims = ClaimBackups.choose(candidates).stream().map(ClaimView::of).toList();
+    if (!options.output.json()) {
+      warnings.forEach(warning -> session.console().progress("warning: " + warning));
+    }
+    session.print(options.output, new ClaimsView(claims, warnings), () -> table(claims));
+    return 0;
+  }
+
+  private boolean matches(ClaimBackups.Candidate candidate, NamespacePatterns patterns) {
+    return patterns.matches(candidate.namespace())
+        && (source == null || source.equals(candidate.source().cluster().value()))
+        && (asOf == null
+            || !candidate.source().taken().truncatedTo(ChronoUnit.SECONDS).isAfter(asOf));
+  }
+
+  private static String table(List<ClaimView> claims) {
+    Table table = new Table("NAMESPACE", "CLAIM", "STATE", "TAKEN", "BACKUP");
+    for (ClaimView claim : claims) {
+      table.row(
+          claim.namespace(),
+          claim.name(),
+          claim.state(),
+          claim.backup().flatMap(BackupView::taken).map(Moment::toHuman).orElse("-"),
+          claim.backup().map(BackupView::name).orElse("-"));
+    }
+    return claims.isEmpty() ? "no backups of claims found" : table.toString();
+  }
+}
