@@ -197,6 +197,7 @@ spec:
                       - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
+                      - "Standby"
                       - "Stopping"
                       - "Suspended"
                       - "TooFewNodes"

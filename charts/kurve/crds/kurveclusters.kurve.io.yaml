@@ -504,6 +504,13 @@ spec:
                       description: "A Secret whose ca.crt verifies the server."
                       pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
                       type: "string"
+                    claim:
+                      description: "Instead of endpoint and bucket: a ReadWriteMany\
+                        \ claim in the operator's namespace, such as an NFS share,\
+                        \ on which the folder kurve-backups exists. It must not be\
+                        \ a claim of Kurve's."
+                      pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                      type: "string"
                     credentialsSecret:
                       description: "A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY\
                         \ and optionally AWS_SESSION_TOKEN. Without it, the pods'\
@@ -531,7 +538,8 @@ spec:
                       - message: "names that start with removed- are reserved"
                         rule: "!self.startsWith('removed-')"
                     prefix:
-                      description: "The folder in the bucket that holds all objects."
+                      description: "The folder in the bucket or on the claim that\
+                        \ holds all objects."
                       maxLength: 255
                       pattern: "^/?([-A-Za-z0-9_.=]+/)*[-A-Za-z0-9_.=]*$"
                       type: "string"
@@ -576,16 +584,21 @@ spec:
                       - "FileSystems"
                       type: "string"
                   required:
-                  - "bucket"
-                  - "endpoint"
                   - "name"
                   type: "object"
                   x-kubernetes-validations:
                   - message: "caSecret needs an endpoint that starts with https://"
-                    rule: "!has(self.caSecret) || self.endpoint.startsWith('https://')"
+                    rule: "!has(self.caSecret) || (has(self.endpoint) && self.endpoint.startsWith('https://'))"
                   - message: "kmsKeyId can't be used with AES256"
                     rule: "!has(self.kmsKeyId) || !has(self.serverSideEncryption)\
                       \ || self.serverSideEncryption != 'AES256'"
+                  - message: "give either endpoint and bucket, or claim"
+                    rule: "has(self.claim) ? !has(self.endpoint) && !has(self.bucket)\
+                      \ : has(self.endpoint) && has(self.bucket)"
+                  - message: "a store with a claim is only for Backups, and has no\
+                      \ credentials or server-side encryption"
+                    rule: "!has(self.claim) || !(has(self.credentialsSecret) || has(self.serverSideEncryption)\
+                      \ || has(self.kmsKeyId) || (has(self.use) && self.use != 'Backups'))"
                 maxItems: 32
                 type: "array"
                 x-kubernetes-validations:
@@ -1552,6 +1565,7 @@ spec:
                       - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
+                      - "Standby"
                       - "Stopping"
                       - "Suspended"
                       - "TooFewNodes"

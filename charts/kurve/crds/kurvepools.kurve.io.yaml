@@ -173,6 +173,7 @@ spec:
                       - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
+                      - "Standby"
                       - "Stopping"
                       - "Suspended"
                       - "TooFewNodes"

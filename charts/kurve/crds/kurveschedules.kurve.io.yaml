@@ -91,6 +91,11 @@ spec:
                 x-kubernetes-validations:
                 - message: "a schedule's cluster can't be changed"
                   rule: "self == oldSelf"
+              groupByNamespace:
+                description: "Snapshots the selected claims of each namespace at one\
+                  \ instant, all or none. A namespace may have 32, of which a shared\
+                  \ claim counts twice."
+                type: "boolean"
               keepSnapshots:
                 default: 7
                 description: "The number of snapshots to keep for each claim. The\
@@ -133,6 +138,15 @@ spec:
                 description: "The bound claims that the last run matched."
                 items:
                   properties:
+                    group:
+                      properties:
+                        followsCompleteGroup:
+                          description: "Whether all backups of the previous group\
+                            \ succeeded. No backup is pruned otherwise."
+                          type: "boolean"
+                        size:
+                          type: "integer"
+                      type: "object"
                     handle:
                       description: "The volumeHandle of the claim's block volume."
                       type: "string"
@@ -276,6 +290,7 @@ spec:
                       - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
+                      - "Standby"
                       - "Stopping"
                       - "Suspended"
                       - "TooFewNodes"

@@ -178,6 +178,7 @@ spec:
                       - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
+                      - "Standby"
                       - "Stopping"
                       - "Suspended"
                       - "TooFewNodes"

@@ -244,6 +244,17 @@ groups:
             Schedule {{ $labels.schedule }} has not backed up
             {{ with $labels.claim }}claim {{ $labels.claim_namespace }}/{{ . }}{{ else }}the metadata{{ end }} for {{ $value | humanizeDuration }}.
           runbook_url: docs/RUNBOOK.md#kurvebackuptooold
+      - alert: KurveStandbyTooOld
+        expr: |-
+          min by (kurve_cluster, restore) (last_over_time(kurve_standby_age_seconds[5m]))
+          > max by (kurve_cluster, restore) (last_over_time(kurve_standby_max_age_seconds[5m]))
+          or min by (kurve_cluster, restore) (kurve_standby_age_seconds) < 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A standby is too far behind.
+          description: The data of standby {{ $labels.restore }} has an age of {{ $value | humanizeDuration }}.
+          runbook_url: docs/RUNBOOK.md#kurvestandbytooold
       - alert: KurveBackupVerificationFailed
         expr: min by (kurve_cluster, schedule) (last_over_time(kurve_backup_verification_failed_claims[5m])) > 0
         for: 1m

@@ -25,7 +25,7 @@ rules:
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [create]}
   {{- end }}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, patch, delete]}
-  - {apiGroups: [""], resources: [namespaces], verbs: [get]}
+  - {apiGroups: [""], resources: [namespaces], verbs: [get, create]}
   # Corrects the restoreSize of snapshots that an earlier release took.
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots/status, volumesnapshotcontents/status], verbs: [patch]}
 ---
@@ -66,6 +66,8 @@ rules:
   - {apiGroups: [""], resources: [services, configmaps], verbs: [list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
+  # A restore of namespaces has a child for each claim. Setting an owner can need the right to delete.
+  - {apiGroups: [kurve.io], resources: [kurverestores], verbs: [create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create, patch, delete]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, patch]}
 ---

@@ -411,6 +411,31 @@ tests:
               runbook_url: docs/RUNBOOK.md#kurvebackuptooold
       - {alertname: KurveBackupTooOld, eval_time: 16m, exp_alerts: []}
 
+  - name: a standby is too old, or has a time in the future
+    interval: 1m
+    input_series:
+      - {series: 'kurve_standby_age_seconds{kurve_cluster="a", restore="site"}', values: 200 600 600 100 -600 -600}
+      - {series: 'kurve_standby_max_age_seconds{kurve_cluster="a", restore="site"}', values: 300+0x5}
+    alert_rule_test:
+      - {alertname: KurveStandbyTooOld, eval_time: 1m, exp_alerts: []}
+      - alertname: KurveStandbyTooOld
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, kurve_cluster: a, restore: site}
+            exp_annotations:
+              summary: A standby is too far behind.
+              description: The data of standby site has an age of 10m 0s.
+              runbook_url: docs/RUNBOOK.md#kurvestandbytooold
+      - alertname: KurveStandbyTooOld
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, kurve_cluster: a, restore: site}
+            exp_annotations:
+              summary: A standby is too far behind.
+              description: The data of standby site has an age of -10m 0s.
+              runbook_url: docs/RUNBOOK.md#kurvestandbytooold
+      - {alertname: KurveStandbyTooOld, eval_time: 3m, exp_alerts: []}
+
   - name: a backup has failed its verification
     interval: 1m
     input_series:

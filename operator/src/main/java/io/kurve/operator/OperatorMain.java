@@ -155,7 +155,8 @@ public final class OperatorMain {
                   INVENTORY_PAUSE,
                   () ->
                       ClaimAnnouncements.send(
-                          figures.update(last -> last.refreshed(client, clusters)), clusters));
+                          figures.update(last -> last.refreshed(client, clusters, namespace)),
+                          clusters));
             },
             () -> {},
             _ -> {});

@@ -67,6 +67,10 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
           @Default("false")
           boolean skipSync,
       @JsonPropertyDescription(
+              "Snapshots the selected claims of each namespace at one instant, all or none. A namespace may have 32, of which a shared claim counts twice.")
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          boolean groupByNamespace,
+      @JsonPropertyDescription(
               "The labels that a claim must have. An empty map selects every bound claim.")
           @Required
           Map<String, String> claimSelector,
@@ -170,7 +174,8 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
               "The number of runs in a row whose snapshot was refused for lack of space. They count towards keepSnapshots.")
           @Nullable Integer refusedRuns,
       @JsonPropertyDescription("Since when the snapshot has been waiting for the volume's sync.")
-          @Nullable String syncStarted) {
+          @Nullable String syncStarted,
+      @Nullable ClaimGroup group) {
 
     /** A snapshot from before the schedule had backups does not count. */
     public Optional<Instant> timeOfLastBackup() {
@@ -179,6 +184,13 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
           .map(success -> Instant.parse(success.time()));
     }
   }
+
+  /** The claims that the last run has snapshotted together. */
+  public record ClaimGroup(
+      int size,
+      @JsonPropertyDescription(
+              "Whether all backups of the previous group succeeded. No backup is pruned otherwise.")
+          boolean followsCompleteGroup) {}
 
   /** A complete snapshot or backup. */
   @JsonInclude(JsonInclude.Include.NON_DEFAULT)

@@ -10,15 +10,27 @@ import io.fabric8.generator.annotation.ValidationRule;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket for backups or shared file systems. Its Secrets are in the operator's namespace. */
+/**
+ * A bucket for backups or shared file systems, or a share for backups. Its Secrets are in the
+ * operator's namespace.
+ */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @ValidationRule(
-    value = "!has(self.caSecret) || self.endpoint.startsWith('https://')",
+    value = "!has(self.caSecret) || (has(self.endpoint) && self.endpoint.startsWith('https://'))",
     message = "caSecret needs an endpoint that starts with https://")
 @ValidationRule(
     value =
         "!has(self.kmsKeyId) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'",
     message = "kmsKeyId can't be used with AES256")
+@ValidationRule(
+    value =
+        "has(self.claim) ? !has(self.endpoint) && !has(self.bucket) : has(self.endpoint) && has(self.bucket)",
+    message = "give either endpoint and bucket, or claim")
+@ValidationRule(
+    value =
+        "!has(self.claim) || !(has(self.credentialsSecret) || has(self.serverSideEncryption) || has(self.kmsKeyId) || (has(self.use) && self.use != 'Backups'))",
+    message =
+        "a store with a claim is only for Backups, and has no credentials or server-side encryption")
 public record ObjectStoreSpec(
     @JsonPropertyDescription("The name for the StorageClass parameter objectStore.")
         @Required
@@ -29,16 +41,14 @@ public record ObjectStoreSpec(
             message = "names that start with " + ObjectStoreSpec.REMOVED + " are reserved")
         String name,
     @JsonPropertyDescription("The S3 server, as http://HOST[:PORT] or https://HOST[:PORT].")
-        @Required
         @Size(max = 270)
         @Pattern(Forms.SERVER_URL)
-        String endpoint,
+        @Nullable String endpoint,
     @JsonPropertyDescription("The bucket, which must exist.")
-        @Required
         @Size(max = 63)
         @Pattern("^[A-Za-z0-9][-A-Za-z0-9_.]*$")
-        String bucket,
-    @JsonPropertyDescription("The folder in the bucket that holds all objects.")
+        @Nullable String bucket,
+    @JsonPropertyDescription("The folder in the bucket or on the claim that holds all objects.")
         @Size(max = 255)
         @Pattern("^/?([-A-Za-z0-9_.=]+/)*[-A-Za-z0-9_.=]*$")
         @ValidationRule(
@@ -74,7 +84,11 @@ public record ObjectStoreSpec(
     @JsonPropertyDescription(
             "The namespaces that may restore from the store, as names or patterns with *, ? and [a-z]. The operator's namespace always may. Defaults to all.")
         @Size(max = 256)
-        @Nullable List<String> restoreNamespaces) {
+        @Nullable List<String> restoreNamespaces,
+    @JsonPropertyDescription(
+            "Instead of endpoint and bucket: a ReadWriteMany claim in the operator's namespace, such as an NFS share, on which the folder kurve-backups exists. It must not be a claim of Kurve's.")
+        @Pattern(Forms.OBJECT_NAME)
+        @Nullable String claim) {
 
   /** Begins the name of the operator's copy of a store that is no longer in the spec. */
   public static final String REMOVED = "removed-";
@@ -84,7 +98,7 @@ public record ObjectStoreSpec(
   }
 
   public boolean servesFileSystems() {
-    return use != Use.Backups;
+    return use != Use.Backups && claim == null;
   }
 
   /** What a store may hold. */

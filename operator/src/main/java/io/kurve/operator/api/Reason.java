@@ -80,6 +80,7 @@ public enum Reason {
   MetadataCopyFailed(true),
   RestoreWaits(true),
   Restoring(false),
+  Standby(false),
   RestoreFailed(true);
 
   private final boolean warns;

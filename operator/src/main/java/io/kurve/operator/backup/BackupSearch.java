@@ -30,7 +30,7 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
     KurveRestore.Source source = restore.getSpec().source();
     Optional<String> asOf = Optional.ofNullable(source.asOf());
     String namespace = sourceNamespace(restore);
-    Command main = commands.find(mainKind(), namespace, source.claim(), asOf);
+    Command main = commands.find(mainKind(), namespace, source.onlyClaim(), asOf);
     if (mainKind() == BackupKind.RECOVERY_POINT) {
       return cluster.jobs().query(main);
     }
@@ -41,7 +41,8 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
         ? cluster.jobs().query(main)
         : cluster
             .jobs()
-            .queries(commands.find(BackupKind.FILE_SYSTEM, namespace, source.claim(), asOf), main);
+            .queries(
+                commands.find(BackupKind.FILE_SYSTEM, namespace, source.onlyClaim(), asOf), main);
   }
 
   /** Best first. Empty if the Job's pod is gone. */
@@ -66,7 +67,7 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
             restore.getSpec().objectStore(),
             mainKind() == BackupKind.RECOVERY_POINT ? "recovery point" : "backup",
             sourceNamespace(restore),
-            source.claim(),
+            source.onlyClaim(),
             source.asOf() == null ? "" : " as of " + source.asOf());
   }
 

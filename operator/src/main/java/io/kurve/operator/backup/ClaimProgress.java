@@ -47,11 +47,15 @@ final class ClaimProgress {
   /** Present while the snapshot waits for the volume's node. */
   Optional<Instant> syncStarted;
 
+  /** Of the newest run. A grouping run starts only after the last backup has ended. */
+  Optional<KurveSchedule.ClaimGroup> group;
+
   /** Of the running backup, as this pass has read it. */
   Optional<String> transfer = Optional.empty();
 
   ClaimProgress(ClaimStatus status) {
     namespace = status.namespace();
+    group = Optional.ofNullable(status.group());
     name = status.name();
     handle = Optional.ofNullable(status.handle()).flatMap(StorageHandle::parse);
     state = status.state();
@@ -92,6 +96,7 @@ final class ClaimProgress {
             null,
             null,
             null,
+            null,
             null));
   }
 
@@ -109,7 +114,8 @@ final class ClaimProgress {
         lastVerification,
         transfer.orElse(null),
         refusedRuns == 0 ? null : Integer.valueOf(refusedRuns),
-        syncStarted.map(Instant::toString).orElse(null));
+        syncStarted.map(Instant::toString).orElse(null),
+        group.orElse(null));
   }
 
   String title() {
@@ -188,6 +194,17 @@ final class ClaimProgress {
    */
   int snapshotsToKeep(int wanted) {
     return Math.max(1, wanted - refusedRuns);
+  }
+
+  /** The newest complete group must stay while the present one may still fail (rule R2). */
+  int backupsToKeep(int wanted) {
+    return group
+        .map(known -> known.followsCompleteGroup() ? Math.max(2, wanted) : Integer.MAX_VALUE)
+        .orElse(wanted);
+  }
+
+  boolean isBackedUp() {
+    return is(ClaimState.Succeeded) && status().timeOfLastBackup().isPresent();
   }
 
   boolean hasFailedSince(Instant time) {

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveSchedule;
@@ -13,10 +14,12 @@ import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,9 +27,29 @@ import java.util.stream.Stream;
 final class ClaimSelection {
   private ClaimSelection() {}
 
+  /**
+   * @param uploads whether due backups can start
+   */
   static void startRun(
-      KubernetesClient client, KurveSchedule.Spec spec, ClusterId cluster, ScheduleReport report) {
-    List<PersistentVolumeClaim> claims = matching(client, spec).toList();
+      KubernetesClient client,
+      KurveSchedule.Spec spec,
+      ClusterId cluster,
+      boolean uploads,
+      ScheduleReport report) {
+    // A member that moved on to a newer snapshot would leave its group incomplete.
+    Set<String> busy =
+        namespacesOf(
+            report,
+            claim ->
+                (spec.groupByNamespace() || claim.group.isPresent())
+                    && (claim.runningBackup().isPresent() || (uploads && claim.awaitsBackup())));
+    Set<String> complete = namespacesOf(report, ClaimProgress::isBackedUp);
+    complete.removeAll(
+        namespacesOf(report, claim -> claim.handle.isPresent() && !claim.isBackedUp()));
+    List<PersistentVolumeClaim> claims =
+        matching(client, spec)
+            .filter(claim -> !busy.contains(claim.getMetadata().getNamespace()))
+            .toList();
     Set<String> named =
         claims.stream().map(claim -> claim.getSpec().getVolumeName()).collect(Collectors.toSet());
     Map<String, PersistentVolume> volumes =
@@ -40,12 +63,30 @@ final class ClaimSelection {
         next.add(withHistory(describe(claim, volume, cluster), report));
       }
     }
+    next.stream()
+        .filter(claim -> claim.handle.isPresent())
+        .collect(Collectors.groupingBy(claim -> claim.namespace))
+        .forEach((namespace, members) -> {
+          Optional<KurveSchedule.ClaimGroup> group =
+              Optional.of(
+                      new KurveSchedule.ClaimGroup(members.size(), complete.contains(namespace)))
+                  .filter(_ -> spec.groupByNamespace());
+          members.forEach(claim -> claim.group = group);
+        });
+    report.claims.stream().filter(old -> busy.contains(old.namespace)).forEach(next::add);
     // A backup that is running may be the last one of a deleted claim.
     report.claims.stream()
         .filter(old -> old.runningBackup().isPresent() && next.stream().noneMatch(old::isSameAs))
         .toList()
         .forEach(next::add);
     report.claims = List.copyOf(next);
+  }
+
+  private static Set<String> namespacesOf(ScheduleReport report, Predicate<ClaimProgress> which) {
+    return report.claims.stream()
+        .filter(which)
+        .map(claim -> claim.namespace)
+        .collect(Collectors.toCollection(HashSet::new));
   }
 
   /** Whether they are bound or not. */

@@ -6,13 +6,11 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystemSnapshot.Kind;
-import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
-import io.kurve.core.metadata.VolumeSync;
 import io.kurve.operator.engine.Engine;
 import java.util.List;
 import java.util.Optional;
@@ -32,36 +30,12 @@ sealed interface ClaimSnapshots {
     };
   }
 
-  /** Starts the sync for the snapshot of this name, or tells its progress. */
-  VolumeSync.Progress sync(String name);
-
-  /** May be repeated. */
-  Entry take(String name);
-
   /** Oldest first. */
   List<Entry> list();
 
   void delete(SnapshotId snapshot);
 
-  private static String requestId(long owner, String name) {
-    return "schedule/" + owner + "/" + name;
-  }
-
   record OfVolume(Snapshots mds, VolumeId volume) implements ClaimSnapshots {
-    @Override
-    public VolumeSync.Progress sync(String name) {
-      return VolumeSync.poll(mds, requestId(volume.value(), name), List.of(volume));
-    }
-
-    @Override
-    public Entry take(String name) {
-      return entry(
-          Stages.await(
-                  mds.createSnapshots(
-                      requestId(volume.value(), name), List.of(volume), name, false))
-              .getFirst());
-    }
-
     @Override
     public List<Entry> list() {
       return Stages.await(mds.listSnapshots(Optional.of(volume))).stream()
@@ -74,27 +48,12 @@ sealed interface ClaimSnapshots {
       Stages.await(mds.deleteSnapshot(snapshot));
     }
 
-    private static Entry entry(Snapshot snapshot) {
+    static Entry entry(Snapshot snapshot) {
       return new Entry(snapshot.id(), snapshot.name(), snapshot.fullName());
     }
   }
 
   record OfFileSystem(FileSystems mds, FileSystemHandle handle) implements ClaimSnapshots {
-    /** Mounts take no part in a snapshot, which has what they have committed. */
-    @Override
-    public VolumeSync.Progress sync(String name) {
-      return VolumeSync.Progress.COMPLETE;
-    }
-
-    @Override
-    public Entry take(String name) {
-      NewSnapshots wanted = NewSnapshots.of(handle.resolve(mds).id(), name, Kind.USER);
-      return entry(
-          Stages.await(mds.createFileSystemSnapshots(requestId(handle.id(), name), wanted))
-              .fileSystems()
-              .getFirst());
-    }
-
     @Override
     public List<Entry> list() {
       return Stages.await(mds.listFileSystemSnapshots(Optional.of(handle.id()))).stream()
@@ -108,7 +67,7 @@ sealed interface ClaimSnapshots {
       Stages.await(mds.deleteFileSystemSnapshot(snapshot));
     }
 
-    private static Entry entry(FileSystemSnapshot snapshot) {
+    static Entry entry(FileSystemSnapshot snapshot) {
       return new Entry(snapshot.id(), snapshot.name(), snapshot.fullName());
     }
   }

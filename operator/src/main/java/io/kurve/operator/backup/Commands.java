@@ -4,8 +4,11 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.object.Bucket;
+import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.BackupLocation;
 import io.kurve.operator.kubernetes.JobManifests.Command;
 import io.kurve.operator.kubernetes.Owned;
 import java.util.ArrayList;
@@ -14,16 +17,16 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The command lines of schedules and restores, for one bucket. */
-record Commands(Bucket bucket, Optional<String> keySecret) {
+/** The command lines of schedules and restores, for one object store. */
+record Commands(BackupLocation location, Optional<String> keySecret) {
 
   /**
    * @throws KurveException if the key is missing
    */
-  static Commands of(ClusterAccess cluster, Bucket bucket, @Nullable String keySecret) {
+  static Commands of(ClusterAccess cluster, BackupLocation location, @Nullable String keySecret) {
     Optional<String> key = Optional.ofNullable(keySecret);
     key.ifPresent(cluster::requireEncryptionKey);
-    return new Commands(bucket, key);
+    return new Commands(location, key);
   }
 
   Command create(BackupKind kind, String snapshot, String schedule, PersistentVolumeClaim claim) {
@@ -32,7 +35,7 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
             kind,
             "create",
             snapshot,
-            s3(),
+            location.option(),
             label(BackupLabelKeys.SCHEDULE, schedule),
             label(BackupLabelKeys.NAMESPACE, claim.getMetadata().getNamespace()),
             label(BackupLabelKeys.CLAIM, Owned.name(claim)),
@@ -44,7 +47,7 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
                 BackupLabelKeys.ACCESS_MODES,
                 String.join(BackupLabelKeys.MODE_SEPARATOR, claim.getSpec().getAccessModes())));
     ClaimManifest.backupLabels(claim).forEach((key, value) -> arguments.add(label(key, value)));
-    return new Command(arguments, keySecret);
+    return command(arguments, keySecret);
   }
 
   /**
@@ -58,7 +61,7 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
         kind,
         "prune",
         ownerOf(snapshot),
-        s3(),
+        location.option(),
         label(BackupLabelKeys.SCHEDULE, schedule),
         label(BackupLabelKeys.NAMESPACE, claim.getMetadata().getNamespace()),
         label(BackupLabelKeys.CLAIM, Owned.name(claim)),
@@ -66,12 +69,13 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   }
 
   Command verify(BackupKind kind, String snapshot) {
-    return new Command(words(kind, "verify", snapshot, s3()), keySecret);
+    return command(words(kind, "verify", snapshot, location.option()), keySecret);
   }
 
   Command exportMetadata(ClusterId cluster, int keep) {
-    return new Command(
-        List.of("metadata", "export", s3(), "--keep=" + keep, "--cluster-id=" + cluster),
+    return command(
+        List.of(
+            "metadata", "export", location.option(), "--keep=" + keep, "--cluster-id=" + cluster),
         keySecret);
   }
 
@@ -80,13 +84,36 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
         words(
             kind,
             "list",
-            s3(),
+            location.option(),
             label(BackupLabelKeys.NAMESPACE, namespace),
             label(BackupLabelKeys.CLAIM, claim),
             "--newest",
             "--output=json");
     asOf.ifPresent(time -> arguments.add("--as-of=" + time));
-    return new Command(arguments, Optional.empty());
+    return command(arguments, Optional.empty());
+  }
+
+  Command findClaims(KurveRestore.Source source) {
+    List<String> arguments = words(BackupKind.VOLUME, "claims", location.option(), "--output=json");
+    Objects.requireNonNull(source.namespaces())
+        .forEach(pattern -> arguments.add("--namespace=" + pattern));
+    Optional.ofNullable(source.asOf()).ifPresent(time -> arguments.add("--as-of=" + time));
+    Optional.ofNullable(source.clusterId())
+        .ifPresent(id -> arguments.add("--source-cluster=" + id));
+    Optional.ofNullable(source.schedule())
+        .ifPresent(name -> arguments.add(label(BackupLabelKeys.SCHEDULE, name)));
+    return command(arguments, Optional.empty());
+  }
+
+  /** Mounts neither the share nor the key, which may be lost with the old site. */
+  static Command promote(List<String> volumes, String taken) {
+    List<String> arguments = words(BackupKind.VOLUME, "promote", "--as-of=" + taken);
+    arguments.addAll(volumes);
+    return new Command(arguments);
+  }
+
+  static Command abandon(String name, String dataUrl) {
+    return new Command(words(BackupKind.VOLUME, "abandon", name, "--s3=" + dataUrl));
   }
 
   /**
@@ -101,12 +128,12 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
           "choose another with source.asOf");
     }
     if (backup.kind() == BackupKind.RECOVERY_POINT) {
-      return new Command(
+      return command(
           List.of(
               "fs",
               "import",
               ownerOf(backup.name()),
-              s3(),
+              location.option(),
               "--uuid=" + backup.labels().get(BackupLabelKeys.FILE_SYSTEM_UUID),
               "--id=" + backup.id(),
               "--as=" + volume,
@@ -114,13 +141,13 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
           keySecret);
     }
     Command restore =
-        new Command(
+        command(
             words(
                 backup.kind(),
                 "restore",
                 backup.name(),
                 volume,
-                s3(),
+                location.option(),
                 "--id=" + backup.id(),
                 "--pool=" + pool),
             keySecret);
@@ -140,15 +167,15 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   }
 
   /** The volume or file system in {@code OWNER@SNAPSHOT}. */
-  private static String ownerOf(String snapshot) {
+  static String ownerOf(String snapshot) {
     return snapshot.replaceFirst("@.*", "");
   }
 
-  private String s3() {
-    return "--s3=" + bucket.url();
+  private Command command(List<String> arguments, Optional<String> key) {
+    return new Command(arguments, key, location.claim());
   }
 
-  private static String label(String key, String value) {
+  static String label(String key, String value) {
     return "--label=" + key + "=" + value;
   }
 }

@@ -3,8 +3,10 @@ package io.kurve.operator.backup;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.operator.kubernetes.Quantities;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,7 +30,8 @@ record FoundBackup(
     @JsonProperty("size_bytes") long sizeBytes,
     @JsonProperty("file_system") @Nullable String fileSystem,
     Map<String, String> labels,
-    @JsonProperty("listed_as") @Nullable BackupKind listedAs) {
+    @JsonProperty("listed_as") @Nullable BackupKind listedAs,
+    @Nullable String cluster) {
 
   /** The command's whole output. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -37,7 +40,32 @@ record FoundBackup(
   FoundBackup as(BackupKind kind) {
 
     return new FoundBackup(
-        id, name, state, problem, keyId, taken, sizeBytes, fileSystem, labels, kind);
+        id, name, state, problem, keyId, taken, sizeBytes, fileSystem, labels, kind, cluster);
+  }
+
+  Instant time() {
+    return Instant.parse(taken);
+  }
+
+  /** The same for the backups that were snapshotted together, and for no others. */
+  String group() {
+    return labels.containsKey(BackupLabelKeys.GROUP_SIZE)
+        ? "%s %s %s %s"
+            .formatted(
+                cluster,
+                labels.get(BackupLabelKeys.NAMESPACE),
+                labels.get(BackupLabelKeys.SCHEDULE),
+                taken)
+        : id;
+  }
+
+  int groupSize() {
+    return Integer.parseInt(labels.getOrDefault(BackupLabelKeys.GROUP_SIZE, "1"));
+  }
+
+  /** The cluster and the volume. */
+  String origin() {
+    return cluster + "/" + Commands.ownerOf(name);
   }
 
   BackupKind kind() {

@@ -16,6 +16,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodLogs;
 import io.kurve.operator.kubernetes.Pods;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -27,6 +28,8 @@ import java.util.stream.Stream;
 /** Reads how far Jobs are, and how they have ended. */
 final class Jobs {
   private static final int EXIT_BY_SIGNAL = 129;
+  private static final int PROGRESS_LINES = 5;
+  private static final int MAX_OUTPUT_LINES = 1000;
 
   /** As every release prints it. Tenants see the figures, and nothing else of the log. */
   private static final Pattern PROGRESS =
@@ -113,6 +116,20 @@ final class Jobs {
         .findFirst();
   }
 
+  /** The log of the pod that has succeeded, for output beyond 4 KiB. It may be cut off or empty. */
+  String output(Job job) {
+    return pods(job).stream()
+        .filter(pod -> "Succeeded".equals(pod.getStatus().getPhase()))
+        .findFirst()
+        .map(pod -> logs.tail(pod, "kurve", MAX_OUTPUT_LINES))
+        .orElse("");
+  }
+
+  /** Whether a repeated Job has ended, and its next run is due. */
+  static boolean isSpent(Job job, Instant now) {
+    return hasEnded(job) && !created(job).plus(Duration.ofMinutes(1)).isAfter(now);
+  }
+
   private static Optional<String> printed(List<ContainerStatus> containers) {
     return containers.stream()
         .flatMap(Jobs::ends)
@@ -168,7 +185,7 @@ final class Jobs {
 
   private Optional<String> progress(Pod pod, String container) {
     return PROGRESS
-        .matcher(logs.tail(pod, container))
+        .matcher(logs.tail(pod, container, PROGRESS_LINES))
         .results()
         .map(found -> found.group(1) + (container.equals(JobManifests.CHECK) ? " verified" : ""))
         .reduce((_, last) -> last);

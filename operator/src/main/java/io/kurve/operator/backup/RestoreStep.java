@@ -5,24 +5,32 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.object.Bucket;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.BackupLocation;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.JobManifests.Command;
+import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes one restore one step further.
@@ -32,11 +40,14 @@ import java.util.Optional;
  * </pre>
  *
  * The claim comes before the data, so that the namespace's quota applies. The chosen backup is read
- * only from the Jobs, which tenants can't change.
+ * only from the Jobs or from a parent restore, which tenants can't change.
  */
 final class RestoreStep {
   private static final int MAX_REFUSALS = 3;
   private static final String BACKUP = "kurve.io/backup";
+
+  /** The annotation of a Job that writes into a file system's bucket: that bucket's URL. */
+  static final String DATA_URL = "kurve.io/data-url";
 
   /** What the status is to say. */
   record Outcome(Phase phase, Finding finding, Optional<String> progress) {
@@ -59,6 +70,26 @@ final class RestoreStep {
       return new Outcome(Phase.Restoring, Finding.not(Reason.Restoring, message));
     }
 
+    static Outcome standby(String message) {
+      return new Outcome(Phase.Standby, Finding.not(Reason.Standby, message));
+    }
+
+    /** Turns an obstacle that the step throws into the phase Waiting. */
+    static Outcome of(Supplier<Outcome> step) {
+      try {
+        return step.get();
+      } catch (KurveException e) {
+        return waiting(e.oneLine());
+      } catch (KubernetesClientException e) {
+        return waiting("Kubernetes refused a request: " + Refusals.textOf(e));
+      }
+    }
+
+    /** For a standby, whose data a final failure would delete. */
+    Outcome withoutFailure() {
+      return phase == Phase.Failed ? waiting(finding.message()) : this;
+    }
+
     static Outcome failed(String message) {
       return new Outcome(Phase.Failed, Finding.not(Reason.RestoreFailed, message));
     }
@@ -70,14 +101,24 @@ final class RestoreStep {
   private final ClusterAccess cluster;
   private final RestoreTarget target;
   private final Jobs jobs;
+  private final @Nullable String keySecret;
   private Optional<FoundBackup> chosen = Optional.empty();
 
-  RestoreStep(OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs) {
+  /**
+   * @param keySecret of the restore, or of its parent
+   */
+  RestoreStep(
+      OperatorContext context,
+      KurveRestore restore,
+      @Nullable String keySecret,
+      ClusterAccess cluster,
+      Jobs jobs) {
+    this.keySecret = keySecret;
     this.context = context;
     this.client = context.client();
     this.restore = restore;
     this.cluster = cluster;
-    this.target = RestoreTarget.of(restore);
+    this.target = RestoreTarget.of(restore, context.namespace());
     this.jobs = jobs;
   }
 
@@ -86,21 +127,28 @@ final class RestoreStep {
     return chosen;
   }
 
-  Outcome take() {
-    try {
+  Outcome take(RestoreTask task) {
+    return Outcome.of(() -> {
       if (target.hasPersistentVolume(client)) {
         return binding();
       }
-      return cluster
-          .owned()
-          .named(Job.class, target.volume())
-          .map(this::followCopy)
-          .orElseGet(this::find);
-    } catch (KurveException e) {
-      return Outcome.waiting(e.oneLine());
-    } catch (KubernetesClientException e) {
-      return Outcome.waiting("Kubernetes refused a request: " + Refusals.textOf(e));
-    }
+      Optional<Job> copy = cluster.owned().named(Job.class, target.volume());
+      return switch (task) {
+        case RestoreTask.Search _ -> copy.map(this::followCopy).orElseGet(this::find);
+        case RestoreTask.Copy(FoundBackup backup) ->
+            copy.map(this::followCopy).orElseGet(() -> startCopy(backup));
+        case RestoreTask.CreateClaim(FoundBackup backup) ->
+            prepare(
+                backup,
+                (_, _) ->
+                    Outcome.restoring(
+                        "waiting until the restore has created all claims of the group"));
+        case RestoreTask.Follow(FoundBackup backup, boolean isFirstCopy) ->
+            prepare(backup, (command, _) -> follow(backup, command, isFirstCopy)).withoutFailure();
+        case RestoreTask.Bind(FoundBackup backup) -> bindPromoted(backup).withoutFailure();
+        case RestoreTask.Hold(String cause) -> Outcome.standby(cause);
+      };
+    });
   }
 
   private Outcome find() {
@@ -135,10 +183,27 @@ final class RestoreStep {
   }
 
   private Outcome startCopy(FoundBackup backup) {
+    return prepare(
+        backup,
+        (command, data) -> {
+          ObjectNode job = withBackup(cluster.jobs().resumable(command), target.volume(), backup);
+          data.ifPresent(
+              bucket -> job.withObject("/metadata/annotations").put(DATA_URL, bucket.url()));
+          return start(job, copying(backup));
+        });
+  }
+
+  /**
+   * Checks that the backup can be restored, and creates the claim.
+   *
+   * @param next gets the command that restores the backup, and the bucket of a file system's data
+   */
+  private Outcome prepare(FoundBackup backup, BiFunction<Command, Optional<Bucket>, Outcome> next) {
+    chosen = Optional.of(backup);
     // First, because the user may be told below to delete the live claim.
     Optional<String> obstacle =
         backup
-            .obstacle(restore.getSpec().encryptionKeySecret())
+            .obstacle(keySecret)
             .or(() -> RestoredClaim.givenSize(restore).flatMap(backup::sizeObstacle));
     if (obstacle.isPresent()) {
       return Outcome.failed(obstacle.get());
@@ -150,15 +215,10 @@ final class RestoreStep {
               + restore.getSpec().cluster()
               + " is not ready — see `kubectl get kurveclusters`");
     }
-    RestoredClaim wanted = new RestoredClaim(client, restore, backup);
+    RestoredClaim wanted = new RestoredClaim(client, restore, target, backup);
     cluster.requirePool(wanted.pool());
-    Command command =
-        commands()
-            .restore(
-                backup,
-                target.volume(),
-                wanted.pool(),
-                wanted.objectStore().map(cluster::fileSystemStore));
+    Optional<Bucket> data = wanted.objectStore().map(cluster::fileSystemStore);
+    Command command = commands().restore(backup, target.volume(), wanted.pool(), data);
     Optional<MasterKeyName> masterKey = wanted.masterKey();
     Optional<String> mismatch = backup.encryptionObstacle(masterKey.isPresent(), allowsPlaintext());
     if (mismatch.isPresent()) {
@@ -173,22 +233,102 @@ final class RestoreStep {
     if (wanted.earlyReplies()) {
       command = command.with("--early-replies");
     }
-    ObjectNode job = target.mark(cluster.jobs().resumable(command), target.volume());
-    job.withObject("/metadata/annotations")
-        .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
-    Optional<PersistentVolumeClaim> claim = target.findClaim(client);
-    if (claim.isEmpty()) {
-      if (client.namespaces().withName(target.namespace()).get() == null) {
-        return Outcome.waiting("there is no namespace " + target.namespace() + " — create it");
-      }
-      wanted.createClaim();
-    } else if (!wanted.isMetBy(claim.get())) {
-      return Outcome.waiting(
-          "claim "
-              + target.title()
-              + " exists, and is never overwritten — delete it, or create a new restore with target.claim");
+    var _ = requireClaim(wanted);
+    return next.apply(command, data);
+  }
+
+  private PersistentVolumeClaim requireClaim(RestoredClaim wanted) {
+    PersistentVolumeClaim claim =
+        target
+            .findClaim(client)
+            .orElseGet(() -> {
+              if (client.namespaces().withName(target.namespace()).get() == null) {
+                throw new KurveException(
+                    ErrorCode.NOT_FOUND,
+                    "there is no namespace " + target.namespace(),
+                    "create it");
+              }
+              return wanted.createClaim();
+            });
+    if (!wanted.isMetBy(claim)) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          "claim " + target.title() + " exists, and is never overwritten",
+          "delete it, or create a new restore with target.claim");
     }
-    return start(job, copying(backup));
+    // The application may be deployed before the copy has a slot.
+    wanted.releaseFields(claim);
+    return claim;
+  }
+
+  private ObjectNode withBackup(ObjectNode job, String name, FoundBackup backup) {
+    target
+        .mark(job, name)
+        .withObject("/metadata/annotations")
+        .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
+    return job;
+  }
+
+  private FoundBackup backupOf(Job job) {
+    return client
+        .getKubernetesSerialization()
+        .unmarshal(job.getMetadata().getAnnotations().get(BACKUP), FoundBackup.class);
+  }
+
+  /** Runs numbered Jobs, one at a time. The last Job stays, as the record of what to clean up. */
+  private Outcome follow(FoundBackup backup, Command command, boolean isFirstCopy) {
+    if (backup.kind().isShared()) {
+      return Outcome.standby("shared claim " + target.title() + " is restored at the promotion");
+    }
+    List<Job> runs = target.jobsIn(cluster).reversed();
+    runs.stream().skip(1).forEach(cluster.owned()::delete);
+    long number = 0;
+    if (!runs.isEmpty()) {
+      Job last = runs.getFirst();
+      FoundBackup applied = backupOf(last);
+      boolean isWanted = applied.id().equals(backup.id());
+      if (isWanted && Jobs.hasSucceeded(last)) {
+        return Outcome.standby(
+            "backup " + backup.name() + " is applied to claim " + target.title());
+      }
+      if (!Jobs.hasEnded(last)) {
+        return running(last, applied);
+      }
+      if (isWanted) {
+        // Waiting makes the parent move on to a newer group, but a first copy resumes only its own
+        // backup.
+        Outcome failed =
+            isFirstCopy && jobs.refusals(last) == 0
+                ? Outcome.restoring("the copy will resume: " + jobs.failure(last))
+                : Outcome.waiting(jobs.failure(last));
+        if (Restores.phaseOf(restore) != failed.phase()
+            || !Jobs.isSpent(last, context.clock().instant())) {
+          return failed;
+        }
+      }
+      number = Long.parseLong(Owned.name(last).substring(target.volume().length() + 1));
+    }
+    String name = "%s-%08d".formatted(target.volume(), number + 1);
+    return start(
+        withBackup(cluster.jobs().job(command.with("--standby")), name, backup), copying(backup));
+  }
+
+  private Outcome bindPromoted(FoundBackup backup) {
+    chosen = Optional.of(backup);
+    RestoredClaim wanted = new RestoredClaim(client, restore, target, backup);
+    return restored(backup.kind(), wanted)
+        .map(volume -> bind(volume, wanted, requireClaim(wanted)))
+        .orElseGet(this::volumeLost);
+  }
+
+  private Outcome volumeLost() {
+    return Outcome.failed("volume " + target.volume() + " was deleted — create a new restore");
+  }
+
+  private Outcome running(Job job, FoundBackup backup) {
+    return jobs.progress(job)
+        .map(progress -> Outcome.advancing(copying(backup), progress))
+        .orElseGet(() -> unfinished(job, copying(backup)));
   }
 
   private boolean allowsPlaintext() {
@@ -198,40 +338,34 @@ final class RestoreStep {
   }
 
   private Outcome followCopy(Job job) {
-    FoundBackup backup =
-        client
-            .getKubernetesSerialization()
-            .unmarshal(job.getMetadata().getAnnotations().get(BACKUP), FoundBackup.class);
+    FoundBackup backup = backupOf(job);
     chosen = Optional.of(backup);
     Optional<PersistentVolumeClaim> claim = target.findClaim(client).filter(target::owns);
     if (claim.isEmpty()) {
       return claimLost();
     }
-    RestoredClaim wanted = new RestoredClaim(client, restore, backup);
+    RestoredClaim wanted = new RestoredClaim(client, restore, target, backup);
     if (!wanted.isMetBy(claim.get())) {
       return claimLost();
     }
     wanted.releaseFields(claim.get());
     // The Job's further attempts are for interruptions, and not for a wrong key or damage.
     if (!Jobs.hasEnded(job) && jobs.refusals(job) < MAX_REFUSALS) {
-      return jobs.progress(job)
-          .map(progress -> Outcome.advancing(copying(backup), progress))
-          .orElseGet(() -> unfinished(job, copying(backup)));
+      return running(job, backup);
     }
     // Also after a failure: a pod that is lost after its success is retried, and finds the name
     // taken.
-    Optional<StorageHandle> volume = restored(backup.kind(), wanted);
-    if (volume.isEmpty()) {
-      return Outcome.failed(
-          Jobs.hasSucceeded(job)
-              ? "volume " + target.volume() + " was deleted — create a new restore"
-              : jobs.failure(job));
-    }
+    return restored(backup.kind(), wanted)
+        .map(volume -> bind(volume, wanted, claim.get()))
+        .orElseGet(() -> Jobs.hasSucceeded(job) ? volumeLost() : Outcome.failed(jobs.failure(job)));
+  }
+
+  private Outcome bind(StorageHandle volume, RestoredClaim wanted, PersistentVolumeClaim claim) {
     // After the copy, which the limits would slow down.
-    if (volume.get() instanceof VolumeHandle block && !wanted.limits().isEmpty()) {
+    if (volume instanceof VolumeHandle block && !wanted.limits().isEmpty()) {
       Volume _ = Stages.await(cluster.engine().volumes().limit(block.volume(), wanted.limits()));
     }
-    wanted.createVolume(volume.get(), claim.get());
+    wanted.createVolume(volume, claim);
     return binding();
   }
 
@@ -296,8 +430,8 @@ final class RestoreStep {
     return Commands.of(
         cluster,
         Boolean.TRUE.equals(restore.getSpec().source().recoveryPoint())
-            ? cluster.fileSystemStore(store)
+            ? BackupLocation.of(cluster.fileSystemStore(store))
             : cluster.backupStore(store),
-        restore.getSpec().encryptionKeySecret());
+        keySecret);
   }
 }

@@ -46,9 +46,10 @@ final class RestoredClaim {
   /**
    * @throws KurveException if the class is missing or does not fit
    */
-  RestoredClaim(KubernetesClient client, KurveRestore restore, FoundBackup backup) {
+  RestoredClaim(
+      KubernetesClient client, KurveRestore restore, RestoreTarget target, FoundBackup backup) {
     this.client = client;
-    this.target = RestoreTarget.of(restore);
+    this.target = target;
     this.backup = backup;
     ClaimManifest stored = ClaimManifest.of(backup);
     this.original =
@@ -144,16 +145,20 @@ final class RestoredClaim {
     Quantity request = claim.getSpec().getResources().getRequests().get("storage");
     return target.owns(claim)
         && Owned.name(storageClass).equals(claim.getSpec().getStorageClassName())
-        && Quantities.bytes(requestedSize) == Quantities.bytes(String.valueOf(request));
+
+        // A Pending claim cannot grow with its backups.
+        && (target.keepsClaim()
+            ? Quantities.bytes(String.valueOf(request)) <= backup.sizeBytes()
+            : Quantities.bytes(requestedSize) == Quantities.bytes(String.valueOf(request)));
   }
 
   /**
    * A claim with another name is in no manifest. With the application's labels, a tool that prunes
    * by label would delete it.
    */
-  void createClaim() {
+  PersistentVolumeClaim createClaim() {
     ObjectNode claim = fill("restored-claim", Map.of("size", requestedSize));
-    create(keepsName ? original.complete(claim) : claim, PersistentVolumeClaim.class);
+    return create(keepsName ? original.complete(claim) : claim, PersistentVolumeClaim.class);
   }
 
   /**
@@ -225,8 +230,8 @@ final class RestoredClaim {
     return new Templates(client.getKubernetesSerialization()).fill(template, values);
   }
 
-  private void create(ObjectNode manifest, Class<? extends HasMetadata> kind) {
-    HasMetadata object = client.getKubernetesSerialization().convertValue(manifest, kind);
-    client.resource(object).create();
+  private <T extends HasMetadata> T create(ObjectNode manifest, Class<T> kind) {
+    T object = client.getKubernetesSerialization().convertValue(manifest, kind);
+    return client.resource(object).create();
   }
 }

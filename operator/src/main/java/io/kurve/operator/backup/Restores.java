@@ -1,29 +1,28 @@
 package io.kurve.operator.backup;
 
-import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.failure.Stages;
-import io.kurve.core.metadata.FileSystems;
-import io.kurve.core.metadata.SharedFileSystem;
-import io.kurve.core.metadata.VolumeAdmin;
-import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.cluster.Clusters;
-import io.kurve.operator.engine.Answer;
+import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.OptionalKinds;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodLogs;
 import io.kurve.operator.reconcile.OperatorContext;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,12 +38,14 @@ public final class Restores {
   private final KubernetesClient client;
   private final Clusters clusters;
   private final Jobs jobStates;
+  private final RestoreLeftovers leftovers;
 
   public Restores(OperatorContext context, Clusters clusters, PodLogs logs) {
     this.jobStates = new Jobs(context.client(), logs);
     this.context = context;
     this.client = context.client();
     this.clusters = clusters;
+    this.leftovers = new RestoreLeftovers(context, clusters, jobStates);
   }
 
   /** Does nothing while the definition is missing. */
@@ -54,64 +55,154 @@ public final class Restores {
   }
 
   private void reconcile(List<KurveRestore> restores) {
+    List<KurveRestore> ofClaims =
+        restores.stream().filter(one -> one.getSpec().source().claim() != null).toList();
+    Map<String, KurveRestore> parents = new HashMap<>();
+    for (KurveRestore restore : restores) {
+      if (restore.getSpec().source().claim() == null) {
+        parents.put(restore.getMetadata().getUid(), restore);
+        if (isActive(restore)) {
+          attempt(Owned.name(restore), () -> advanceParent(restore, ofClaims));
+        }
+      }
+    }
     RestoreSlots slots = RestoreSlots.read(context);
-    restores.stream()
+    ofClaims.stream()
         .filter(Restores::isActive)
         // A free slot goes to the namespace with the fewest Jobs, however long another's backlog
         // is.
         .sorted(
             Comparator.comparingInt(
-                    (KurveRestore restore) -> slots.usedBy(RestoreTarget.of(restore).namespace()))
-                .thenComparing(Jobs::created))
-        .forEach(restore -> attempt(RestoreTarget.of(restore), () -> advance(restore)));
-    List<RestoreTarget> active =
-        restores.stream().filter(Restores::isActive).map(RestoreTarget::of).toList();
+                    (KurveRestore restore) -> slots.usedBy(targetOf(restore).namespace()))
+                // Otherwise the first claims of a busy standby would take every free slot.
+                .thenComparing(restore -> waitingSince(restore, parents)))
+        .forEach(restore ->
+            attempt(targetOf(restore).title(), () -> advance(restore, parents, ofClaims)));
+    Set<String> active = new HashSet<>(activeVolumes(ofClaims));
+    parents.values().stream()
+        .filter(parent -> isActive(parent) && isOfAdministrator(parent))
+        .forEach(parent -> active.addAll(NamespaceRestore.volumesBeingPromoted(parent)));
     RestoreTarget.jobs(context).stream()
         .collect(Collectors.groupingBy(RestoreTarget::of))
         .forEach((target, jobs) -> {
-          if (!active.contains(target)) {
-            attempt(target, () -> cleanUp(target, jobs));
+          if (!active.contains(target.volume())) {
+            attempt(target.title(), () -> leftovers.remove(target, jobs));
           }
         });
   }
 
-  private static boolean isActive(KurveRestore restore) {
-    KurveRestore.Status status = restore.getStatus();
+  private Instant waitingSince(KurveRestore restore, Map<String, KurveRestore> parents) {
+    return taskOf(restore, parents) instanceof RestoreTask.Follow(FoundBackup backup, _)
+        ? backup.time()
+        : Jobs.created(restore);
+  }
+
+  private RestoreTask taskOf(KurveRestore restore, Map<String, KurveRestore> parents) {
+    Optional<String> uid = RestoreTarget.parentOf(restore, context.namespace());
+    return uid.isEmpty()
+        ? new RestoreTask.Search()
+        : uid.map(parents::get)
+            .map(parent ->
+                NamespaceRestore.taskOf(
+                    parent, restore.getSpec().source(), client.getKubernetesSerialization()))
+            .orElse(
+                new RestoreTask.Hold(
+                    "the restore of the namespace is deleted — delete this restore too"));
+  }
+
+  private RestoreTarget targetOf(KurveRestore restore) {
+    return RestoreTarget.of(restore, context.namespace());
+  }
+
+  private Set<String> activeVolumes(List<KurveRestore> ofClaims) {
+    return ofClaims.stream()
+        .filter(Restores::isActive)
+        .map(restore -> targetOf(restore).volume())
+        .collect(Collectors.toSet());
+  }
+
+  static Phase phaseOf(KurveRestore restore) {
+    return Optional.ofNullable(restore.getStatus())
+        .map(KurveRestore.Status::phase)
+        .orElse(Phase.Restoring);
+  }
+
+  static boolean isActive(KurveRestore restore) {
     return !restore.isMarkedForDeletion()
-        && (status == null
-            || (status.phase() != Phase.Completed && status.phase() != Phase.Failed));
+        && phaseOf(restore) != Phase.Completed
+        && phaseOf(restore) != Phase.Failed;
   }
 
   /** One tenant's restore must not hold up the others. */
-  private static void attempt(RestoreTarget target, Runnable work) {
+  private static void attempt(String title, Runnable work) {
     try {
       work.run();
     } catch (KubernetesClientException | KurveException e) {
-      LOG.warn("the pass over the restore of {} failed and will be retried", target.title(), e);
+      LOG.warn("the pass over the restore of {} failed and will be retried", title, e);
     }
   }
 
-  private void advance(KurveRestore restore) {
-    String own = restore.getMetadata().getNamespace();
-    if (!own.equals(context.namespace())
-        && !(own.equals(BackupSearch.sourceNamespace(restore))
-            && own.equals(RestoreTarget.of(restore).namespace()))) {
-      String message =
-          "a restore in namespace %s can't name another namespace — ask an administrator to create it in %s"
-              .formatted(own, context.namespace());
-      show(restore, RestoreStep.Outcome.failed(message), Optional.empty());
+  private boolean isOfAdministrator(KurveRestore restore) {
+    return restore.getMetadata().getNamespace().equals(context.namespace());
+  }
+
+  private void refuseToTenant(KurveRestore restore, String action) {
+    String message =
+        "a restore in namespace %s can't %s — ask an administrator to create it in %s"
+            .formatted(restore.getMetadata().getNamespace(), action, context.namespace());
+    show(restore, RestoreStep.Outcome.failed(message), Optional.empty());
+  }
+
+  private void advanceParent(KurveRestore restore, List<KurveRestore> ofClaims) {
+    if (!isOfAdministrator(restore)) {
+      refuseToTenant(restore, "have source.namespaces");
       return;
     }
+    NamespaceRestore pass =
+        new NamespaceRestore(
+            context, restore, new ChildRestores(context, restore, ofClaims), jobStates);
+    withCluster(restore, pass::advance, pass::show);
+  }
+
+  private void advance(
+      KurveRestore restore, Map<String, KurveRestore> parents, List<KurveRestore> ofClaims) {
+    String own = restore.getMetadata().getNamespace();
+    if (!isOfAdministrator(restore)
+        && !(own.equals(BackupSearch.sourceNamespace(restore))
+            && own.equals(targetOf(restore).namespace()))) {
+      refuseToTenant(restore, "name another namespace");
+      return;
+    }
+    KurveRestore keyHolder =
+        RestoreTarget.parentOf(restore, context.namespace()).map(parents::get).orElse(restore);
+    withCluster(
+        restore,
+        cluster -> {
+          if (isOfAdministrator(restore)) {
+            leftovers.takeOverClaim(
+                restore, cluster, volume -> activeVolumes(ofClaims).contains(volume));
+          }
+          RestoreStep step =
+              new RestoreStep(
+                  context, restore, keyHolder.getSpec().encryptionKeySecret(), cluster, jobStates);
+          RestoreStep.Outcome outcome = step.take(taskOf(restore, parents));
+          show(restore, outcome, step.chosen());
+        },
+        outcome -> show(restore, outcome, Optional.empty()));
+  }
+
+  private void withCluster(
+      KurveRestore restore, Consumer<ClusterAccess> work, Consumer<RestoreStep.Outcome> ifMissing) {
     String name = restore.getSpec().cluster();
     try (ClusterAccess cluster = clusters.access(name).orElse(null)) {
       if (cluster == null || cluster.isBeingDeleted()) {
-        String message =
-            "KurveCluster " + name + " does not exist or is being deleted — check spec.cluster";
-        show(restore, RestoreStep.Outcome.waiting(message), Optional.empty());
+        ifMissing.accept(
+            RestoreStep.Outcome.waiting(
+                "KurveCluster "
+                    + name
+                    + " does not exist or is being deleted — check spec.cluster"));
       } else {
-        RestoreStep step = new RestoreStep(context, restore, cluster, jobStates);
-        RestoreStep.Outcome outcome = step.take();
-        show(restore, outcome, step.chosen());
+        work.accept(cluster);
       }
     }
   }
@@ -119,70 +210,40 @@ public final class Restores {
   private void show(
       KurveRestore restore, RestoreStep.Outcome outcome, Optional<FoundBackup> backup) {
     Optional<KurveRestore.Status> before = Optional.ofNullable(restore.getStatus());
+    write(
+        context,
+        restore,
+        Map.of(Condition.READY, outcome.finding()),
+        conditions ->
+            new KurveRestore.Status(
+                outcome.phase(),
+                backup
+                    .map(FoundBackup::name)
+                    .or(() -> before.map(KurveRestore.Status::backup))
+                    .orElse(null),
+                backup
+                    .map(FoundBackup::taken)
+                    .or(() -> before.map(KurveRestore.Status::taken))
+                    .orElse(null),
+                outcome.progress().orElse(null),
+                conditions,
+                null,
+                null,
+                null));
+  }
+
+  static void write(
+      OperatorContext context,
+      KurveRestore restore,
+      Map<String, Finding> findings,
+      Function<List<Condition>, KurveRestore.Status> status) {
+    KurveRestore.Status before = restore.getStatus();
     try {
-      context
-          .statuses()
-          .write(
-              restore,
-              KurveRestore.Status::conditions,
-              Map.of(Condition.READY, outcome.finding()),
-              conditions ->
-                  new KurveRestore.Status(
-                      outcome.phase(),
-                      backup
-                          .map(FoundBackup::name)
-                          .or(() -> before.map(KurveRestore.Status::backup))
-                          .orElse(null),
-                      backup
-                          .map(FoundBackup::taken)
-                          .or(() -> before.map(KurveRestore.Status::taken))
-                          .orElse(null),
-                      outcome.progress().orElse(null),
-                      conditions));
+      context.statuses().write(restore, KurveRestore.Status::conditions, findings, status);
     } catch (KubernetesClientException e) {
-      // The Jobs must stay until the status that ends the restore is stored.
-      restore.setStatus(before.orElse(null));
+      // The rest of the pass, such as deleting the Jobs, must rely only on a stored status.
+      restore.setStatus(before);
       throw e;
-    }
-  }
-
-  /** Once the PersistentVolume exists, the data is the user's, and only the Jobs go. */
-  private void cleanUp(RestoreTarget target, List<Job> jobs) {
-    if (!target.hasPersistentVolume(client)) {
-      if (jobs.stream().map(jobStates::stop).toList().contains(false)) {
-        return;
-      }
-      try (ClusterAccess cluster =
-          clusters.access(Owned.label(jobs.getFirst(), Owned.CLUSTER)).orElse(null)) {
-        if (cluster != null) {
-          deleteFileSystem(target, cluster.engine().fileSystems());
-          deleteVolumes(target, cluster.engine().volumes());
-        }
-      }
-      target
-          .findClaim(client)
-          .filter(target::owns)
-          .ifPresent(claim -> client.resource(claim).delete());
-    }
-    jobs.forEach(job -> client.resource(job).delete());
-  }
-
-  private static void deleteFileSystem(RestoreTarget target, FileSystems mds) {
-    Answer<List<SharedFileSystem>> all = Answer.of(mds.listFileSystems());
-    Answer.orNoneIfUnsupported(all).orElseThrow(() -> all.failure().orElseThrow()).stream()
-        .filter(target::owns)
-        .forEach(found -> Stages.await(mds.deleteFileSystem(found.id(), Optional.empty(), false)));
-  }
-
-  /** A complete volume goes to the recycle bin, as every volume does. */
-  private static void deleteVolumes(RestoreTarget target, VolumeAdmin volumes) {
-    for (VolumeUse use : Stages.await(volumes.list())) {
-      if (target.isPartial(use.volume())) {
-        use.attachments().forEach(attachment -> Stages.await(volumes.fence(attachment.id())));
-        Stages.await(volumes.delete(use.volume().id(), Optional.of(Duration.ZERO)));
-      } else if (target.isComplete(use.volume())) {
-        Stages.await(volumes.delete(use.volume().id(), Optional.empty()));
-      }
     }
   }
 }

@@ -2,6 +2,7 @@ package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
@@ -98,13 +99,20 @@ final class ScheduledBackups {
           .objectOf(claim)
           .ifPresent(object -> {
             JobManifests.Command create = commands.create(kindOf(claim), snapshot, name, object);
+            if (claim.group.isPresent()) {
+              create =
+                  create.with(
+                      Commands.label(
+                          BackupLabelKeys.GROUP_SIZE, String.valueOf(claim.group.get().size())));
+            }
             ObjectNode job =
                 cluster
                     .jobs()
                     .sequence(
                         claim.needsFullBackup() ? create.with("--full") : create,
                         verification(claim, commands),
-                        commands.prune(kindOf(claim), snapshot, name, object, keep));
+                        commands.prune(
+                            kindOf(claim), snapshot, name, object, claim.backupsToKeep(keep)));
             job.withObject("/metadata").put("name", jobName(claim));
             job.withObject("/metadata/annotations").put(BackupLabelKeys.CLAIM, claim.title());
             cluster.owned().apply(Job.class, Ownership.give(job, schedule));

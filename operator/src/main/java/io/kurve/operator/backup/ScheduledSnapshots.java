@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.VolumeSync;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,12 +73,21 @@ final class ScheduledSnapshots {
       return;
     }
     int syncs = 0;
-    for (ClaimProgress claim : due) {
-      if (syncs < MAX_SYNCS || claim.syncStarted.isPresent()) {
-        advance(claim);
-        syncs += claim.syncStarted.isPresent() ? 1 : 0;
+    for (List<ClaimProgress> group : due.stream().map(this::groupOf).distinct().toList()) {
+      ClaimProgress first = group.getFirst();
+      if (syncs < MAX_SYNCS || first.syncStarted.isPresent()) {
+        advance(group);
+        syncs += first.syncStarted.isPresent() ? group.size() : 0;
       }
     }
+  }
+
+  private List<ClaimProgress> groupOf(ClaimProgress claim) {
+    return claim.group.isEmpty()
+        ? List.of(claim)
+        : report.claims.stream()
+            .filter(other -> other.group.isPresent() && other.namespace.equals(claim.namespace))
+            .toList();
   }
 
   private boolean isDue(ClaimProgress claim) {
@@ -107,34 +118,45 @@ final class ScheduledSnapshots {
     }
   }
 
-  /** Takes the snapshot, or leaves it to a later pass while the sync runs. */
-  private void advance(ClaimProgress claim) {
+  /** Takes the snapshots, or leaves them to a later pass while the sync runs. */
+  private void advance(List<ClaimProgress> group) {
     String name = Owned.name(schedule) + "-" + TIME.format(report.lastRun.orElseThrow());
-    ClaimSnapshots snapshots = snapshotsOf(claim);
-    Instant started = claim.syncStarted.orElseGet(this::now);
-    claim.syncStarted = Optional.empty();
+    SnapshotRequest request =
+        new SnapshotRequest(
+            cluster.engine(),
+            group.stream().map(claim -> claim.handle.orElseThrow()).toList(),
+            name);
+    Instant started = group.getFirst().syncStarted.orElseGet(this::now);
+    group.forEach(claim -> claim.syncStarted = Optional.empty());
     try {
       VolumeSync.Progress sync =
-          schedule.getSpec().skipSync() ? VolumeSync.Progress.COMPLETE : snapshots.sync(name);
+          schedule.getSpec().skipSync() ? VolumeSync.Progress.COMPLETE : request.sync();
       if (!sync.done() && now().isBefore(started.plus(VolumeSync.MAX_CALLER_WAIT))) {
-        claim.syncStarted = Optional.of(started);
+        group.forEach(claim -> claim.syncStarted = Optional.of(started));
         return;
       }
-      Entry snapshot = snapshots.take(name);
-      claim.snapshotTaken(snapshot.fullName());
-      report.note(claim, Reason.SnapshotTaken, "snapshot " + name + " is taken");
-      sync.warnings().forEach(warning -> report.note(claim, Reason.SnapshotNotSynced, warning));
-      publish(claim, snapshot);
+      Iterator<Entry> taken = request.take().iterator();
+      for (ClaimProgress claim : group) {
+        Entry snapshot = taken.next();
+        claim.snapshotTaken(snapshot.fullName());
+        report.note(claim, Reason.SnapshotTaken, "snapshot " + name + " is taken");
+        sync.warnings().forEach(warning -> report.note(claim, Reason.SnapshotNotSynced, warning));
+        publish(claim, snapshot);
+      }
     } catch (KurveException e) {
-      String message = "snapshot " + name + " was not taken: " + e.oneLine();
-      if (claim.lacksSpace()) {
-        // This run's refusal already has its event, and is counted.
-        claim.recordFailure(report.now(), message);
-        return;
-      }
-      claim.failRun(report.now(), message, e.code() == ErrorCode.NO_SPACE);
-      report.note(claim, Reason.SnapshotFailed, message);
+      group.forEach(claim -> fail(claim, name, e));
     }
+  }
+
+  private void fail(ClaimProgress claim, String name, KurveException cause) {
+    String message = "snapshot " + name + " was not taken: " + cause.oneLine();
+    if (claim.lacksSpace()) {
+      // This run's refusal already has its event, and is counted.
+      claim.recordFailure(report.now(), message);
+      return;
+    }
+    claim.failRun(report.now(), message, cause.code() == ErrorCode.NO_SPACE);
+    report.note(claim, Reason.SnapshotFailed, message);
   }
 
   /** A refusal, as by a quota, must not cost the backup. */

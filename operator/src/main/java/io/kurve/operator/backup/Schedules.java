@@ -86,7 +86,8 @@ public final class Schedules {
     backups.recordOutcomes();
     Optional<Instant> run = timer.newestRun().filter(report.lastRun.orElse(Instant.MIN)::isBefore);
     if (run.isPresent() && !snapshots.isRunSyncing()) {
-      ClaimSelection.startRun(context.client(), schedule.getSpec(), cluster.id(), report);
+      ClaimSelection.startRun(
+          context.client(), schedule.getSpec(), cluster.id(), commands.isPresent(), report);
       report.lastRun = run;
     }
     report.selectionProblem = selections.problemOf(schedule.getSpec(), report.lastRun);

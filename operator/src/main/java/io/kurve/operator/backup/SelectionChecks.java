@@ -1,5 +1,6 @@
 package io.kurve.operator.backup;
 
+import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Bindings;
@@ -41,7 +42,10 @@ final class SelectionChecks {
   }
 
   private Optional<Finding> check(KurveSchedule.Spec spec) {
-    Optional<Finding> invalid = new NamespacePatterns(spec.namespaces()).problem();
+    Optional<Finding> invalid =
+        new NamespacePatterns(spec.namespaces())
+            .problem("spec.namespaces")
+            .map(problem -> Finding.not(Reason.NotSelected, problem.oneLine()));
     if (invalid.isPresent()
         || ClaimSelection.matching(context.client(), spec)
             .anyMatch(claim -> Bindings.volumeOf(context.client(), claim).isPresent())) {

@@ -10,6 +10,7 @@ import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.engine.Engine;
+import io.kurve.operator.kubernetes.BackupLocation;
 import io.kurve.operator.kubernetes.EncryptionKeyMount;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
@@ -67,8 +68,18 @@ public final class ClusterAccess implements AutoCloseable {
   /**
    * @throws KurveException unless the store is usable, and is for backups
    */
-  public Bucket backupStore(String name) {
-    return objectStore(name, ObjectStoreSpec::servesBackups, "backups");
+  public BackupLocation backupStore(String name) {
+    Optional<ObjectStoreSpec> spec = objectStoreSpec(name);
+    Optional<String> claim = spec.map(ObjectStoreSpec::claim);
+    if (claim.isEmpty()) {
+      return BackupLocation.of(objectStore(name, ObjectStoreSpec::servesBackups, "backups"));
+    }
+    Optional<KurveException> problem =
+        ObjectStores.problemOfShare(reconciliation.context(), spec.orElseThrow());
+    if (problem.isPresent()) {
+      throw problem.get();
+    }
+    return BackupLocation.onClaim(claim.get(), spec.map(ObjectStoreSpec::prefix).orElse(""));
   }
 
   /**

@@ -1,9 +1,15 @@
 package io.kurve.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Manifests;
@@ -71,7 +77,47 @@ final class ObjectStores {
     tellDriver(reconciliation, forNodes.offered());
     Finding all = forJobs.finding(fileSystems.orElse(List.of()));
     Finding nodes = forNodes.finding(fileSystems.orElse(List.of()));
-    return all.holds() && !nodes.holds() ? nodes : all;
+    return spec.stream()
+        .flatMap(store -> problemOfShare(context, store).stream())
+        .findFirst()
+        .map(problem -> Finding.not(Reason.ObjectStoreUnusable, problem.oneLine()))
+        .orElse(all.holds() && !nodes.holds() ? nodes : all);
+  }
+
+  /** Why Jobs can't keep backups on the store's claim. Empty for a bucket. */
+  static Optional<KurveException> problemOfShare(OperatorContext context, ObjectStoreSpec store) {
+    return Optional.ofNullable(store.claim())
+        .flatMap(claim -> faultOfClaim(context, claim))
+        .map(fault ->
+            new KurveException(
+                ErrorCode.INVALID_ARGUMENT,
+                "object store %s: claim %s %s".formatted(store.name(), store.claim(), fault),
+                "bind a ReadWriteMany claim in namespace %s to a share outside Kurve"
+                    .formatted(context.namespace())));
+  }
+
+  private static Optional<String> faultOfClaim(OperatorContext context, String name) {
+    PersistentVolumeClaim claim =
+        context
+            .client()
+            .persistentVolumeClaims()
+            .inNamespace(context.namespace())
+            .withName(name)
+            .get();
+    if (claim == null) {
+      return Optional.of("does not exist");
+    }
+    if (!claim.getSpec().getAccessModes().contains("ReadWriteMany")) {
+      return Optional.of("is not ReadWriteMany");
+    }
+    Optional<PersistentVolume> volume = Bindings.volumeOf(context.client(), claim);
+    if (volume.isEmpty()) {
+      return Optional.of("is not bound");
+    }
+    return volume
+        .map(bound -> bound.getSpec().getCsi())
+        .filter(csi -> VolumeHandle.CSI_DRIVER.equals(csi.getDriver()))
+        .map(_ -> "is stored by Kurve, so its backups would be lost with their volumes");
   }
 
   private static List<StoreCopy> copiesIn(Optional<Secret> secret) {

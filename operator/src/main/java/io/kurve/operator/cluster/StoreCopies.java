@@ -27,6 +27,7 @@ final class StoreCopies {
   private static final String TOKEN = "AWS_SESSION_TOKEN";
   private static final String CA = "ca.crt";
 
+  private final int count;
   private final List<StoreCopy> before;
   private final Function<String, Optional<Map<String, String>>> secrets;
   private final List<StoreCopy> offered = new ArrayList<>();
@@ -40,8 +41,9 @@ final class StoreCopies {
       Function<String, Optional<Map<String, String>>> secrets,
       List<StoreCopy> before) {
     this.before = before;
+    this.count = spec.size();
     this.secrets = secrets;
-    for (ObjectStoreSpec store : spec) {
+    for (ObjectStoreSpec store : spec.stream().filter(one -> one.claim() == null).toList()) {
       try {
         offer(store, bucket(store));
       } catch (KurveException malformed) {
@@ -100,7 +102,7 @@ final class StoreCopies {
                         .formatted(fileSystem.name(), store.bucket().url())))
         .findFirst()
         .map(message -> Finding.not(Reason.ObjectStoreRemoved, message))
-        .orElse(Finding.good("object stores in the spec: " + offered.size()));
+        .orElse(Finding.good("object stores in the spec: " + count));
   }
 
   private static Bucket bucket(ObjectStoreSpec store) {
@@ -108,7 +110,7 @@ final class StoreCopies {
     return Bucket.parse(
         "%s/%s/%s?style=%s%s"
             .formatted(
-                store.endpoint().replaceFirst("/$", ""),
+                Objects.requireNonNull(store.endpoint()).replaceFirst("/$", ""),
                 store.bucket(),
                 prefix,
                 store.style().name().toLowerCase(Locale.ROOT),

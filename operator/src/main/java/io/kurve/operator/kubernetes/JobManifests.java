@@ -26,10 +26,17 @@ public final class JobManifests {
   /**
    * @param arguments of {@code kurve}
    * @param keySecret is passed as {@code --encryption-key-file}
+   * @param folderClaim see {@link BackupLocation}
    */
-  public record Command(List<String> arguments, Optional<String> keySecret) {
+  public record Command(
+      List<String> arguments, Optional<String> keySecret, Optional<String> folderClaim) {
+    public Command(List<String> arguments) {
+      this(arguments, Optional.empty(), Optional.empty());
+    }
+
     public Command with(String option) {
-      return new Command(Stream.concat(arguments.stream(), Stream.of(option)).toList(), keySecret);
+      return new Command(
+          Stream.concat(arguments.stream(), Stream.of(option)).toList(), keySecret, folderClaim);
     }
   }
 
@@ -99,8 +106,7 @@ public final class JobManifests {
     ObjectNode job =
         export
             .map(command -> job(command, List.of(), true))
-            .orElseGet(
-                () -> job(new Command(List.of(), Optional.empty()), List.of("no-command"), false));
+            .orElseGet(() -> job(new Command(List.of()), List.of("no-command"), false));
     job.remove(List.of("apiVersion", "kind"));
     labels.forEach(job.withObject("/metadata/labels")::put);
     ObjectNode timer =
@@ -131,6 +137,12 @@ public final class JobManifests {
           layers.add("encryption-key");
           values.putAll(EncryptionKeyMount.keyValues(secret));
           arguments.add("--encryption-key-file=" + EncryptionKeyMount.KEY_FILE);
+        });
+    command
+        .folderClaim()
+        .ifPresent(claim -> {
+          layers.add("backup-folder");
+          values.putAll(Map.of("folderClaim", claim, "folderPath", BackupLocation.MOUNT_PATH));
         });
     values.put("arguments", literal(arguments));
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);

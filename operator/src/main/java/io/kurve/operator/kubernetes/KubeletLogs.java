@@ -12,7 +12,6 @@ import org.slf4j.LoggerFactory;
 /** Logs come from the pod's node, and an unresponsive node must not hold up a reconciliation. */
 public final class KubeletLogs implements PodLogs {
   private static final Logger LOG = LoggerFactory.getLogger(KubeletLogs.class);
-  private static final int LINES = 5;
   private static final long MAX_WAIT_SECONDS = 2;
 
   private final KubernetesClient client;
@@ -25,12 +24,12 @@ public final class KubeletLogs implements PodLogs {
   }
 
   @Override
-  public String tail(Pod pod, String container) {
+  public String tail(Pod pod, String container, int lines) {
     if (!asked.add(pod.getMetadata().getUid())) {
       return "";
     }
     return CompletableFuture.supplyAsync(
-            () -> read(pod, container), Thread.ofVirtual().name("pod-log")::start)
+            () -> read(pod, container, lines), Thread.ofVirtual().name("pod-log")::start)
         .exceptionally(failure -> {
           LOG.debug("the log of pod {} cannot be read", Owned.name(pod), failure);
           return "";
@@ -39,7 +38,7 @@ public final class KubeletLogs implements PodLogs {
         .join();
   }
 
-  private String read(Pod pod, String container) {
+  private String read(Pod pod, String container, int lines) {
     try {
       String log =
           client
@@ -47,7 +46,7 @@ public final class KubeletLogs implements PodLogs {
               .inNamespace(pod.getMetadata().getNamespace())
               .withName(Owned.name(pod))
               .inContainer(container)
-              .tailingLines(LINES)
+              .tailingLines(lines)
               .withReadyWaitTimeout(0)
               .getLog();
       return log == null ? "" : log;

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.kubernetes.OptionalKinds;
@@ -22,9 +23,12 @@ import java.util.Optional;
  * @param names of volumes, by cluster and handle
  */
 public record Inventory(
-    Map<String, Map<String, String>> names, List<Binding> bindings, List<KurveSchedule> schedules) {
+    Map<String, Map<String, String>> names,
+    List<Binding> bindings,
+    List<KurveSchedule> schedules,
+    List<KurveRestore> standbys) {
 
-  static final Inventory EMPTY = new Inventory(Map.of(), List.of(), List.of());
+  static final Inventory EMPTY = new Inventory(Map.of(), List.of(), List.of(), List.of());
 
   /** A PersistentVolume of Kurve's, and the claim that it is bound to. */
   record Binding(String handle, String namespace, String claim, Instant created) {
@@ -44,7 +48,7 @@ public record Inventory(
   }
 
   /** A cluster whose MDS does not answer keeps its names: alerts need them most then. */
-  public Inventory refreshed(KubernetesClient client, Clusters clusters) {
+  public Inventory refreshed(KubernetesClient client, Clusters clusters, String namespace) {
     Map<String, Map<String, String>> current = new HashMap<>();
     for (KurveCluster cluster : Pages.all(client.resources(KurveCluster.class))) {
       String name = Owned.name(cluster);
@@ -55,6 +59,11 @@ public record Inventory(
     return new Inventory(
         current,
         Pages.extract(client.persistentVolumes(), Binding::of),
-        OptionalKinds.list(client.resources(KurveSchedule.class)).orElse(List.of()));
+        OptionalKinds.list(client.resources(KurveSchedule.class)).orElse(List.of()),
+        OptionalKinds.list(client.resources(KurveRestore.class).inNamespace(namespace))
+            .orElse(List.of())
+            .stream()
+            .filter(restore -> restore.getSpec().standby() != null)
+            .toList());
   }
 }

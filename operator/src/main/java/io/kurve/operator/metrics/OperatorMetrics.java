@@ -61,13 +61,16 @@ public final class OperatorMetrics extends Collector {
           Optional.ofNullable(schedule.getStatus()).map(KurveSchedule.Status::lastMetadataCopy);
       copies.addMetric(labels, secondsSince(copied.map(Instant::parse).orElse(created(schedule))));
     }
-    return List.of(
-        claims(now),
-        backupAges(schedules, now.bindings()),
-        limits,
-        copies,
-        verifications(schedules),
-        emptySelections(now.schedules()));
+    return Stream.concat(
+            Stream.of(
+                claims(now),
+                backupAges(schedules, now.bindings()),
+                limits,
+                copies,
+                verifications(schedules),
+                emptySelections(now.schedules())),
+            StandbyMetrics.of(now.standbys(), clock.instant()).stream())
+        .toList();
   }
 
   private static GaugeMetricFamily emptySelections(List<KurveSchedule> schedules) {

@@ -48,7 +48,7 @@ class ClaimManifestTest {
 
   private static ClaimManifest read(Map<String, String> labels) {
     return ClaimManifest.of(
-        new FoundBackup("1", "v@s", "complete", null, null, "", 0, null, labels, null));
+        new FoundBackup("1", "v@s", "complete", null, null, "", 0, null, labels, null, null));
   }
 
   private PersistentVolumeClaim restore(Map<String, String> labels) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.kurve.core.object.Bucket;
+import io.kurve.operator.kubernetes.BackupLocation;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +19,9 @@ class CommandsTest {
             .withName("data")
             .endMetadata()
             .build();
-    Commands commands = new Commands(Bucket.parse("https://s3.example/backups"), Optional.empty());
+    Commands commands =
+        new Commands(
+            BackupLocation.of(Bucket.parse("https://s3.example/backups")), Optional.empty());
 
     assertThat(commands.prune(BackupKind.VOLUME, "v@s", "nightly", claim, 3))
         .startsWith("backup", "prune", "v")

@@ -385,7 +385,8 @@ public final class FakeEngine implements Engine {
             : VolumeSync.Progress.COMPLETE;
       }
       case "createSnapshots" ->
-          List.of(snapshot((VolumeId) ((List<?>) arguments[1]).getFirst(), (String) arguments[2]));
+          ((List<?>) arguments[1])
+              .stream().map(volume -> snapshot((VolumeId) volume, (String) arguments[2])).toList();
       case "listSnapshots" ->
           snapshots.stream()
               .filter(one ->

@@ -102,7 +102,8 @@ class RestoresApiTest extends RestoreFixture {
     create(tenant, "source: {claim: data}");
     KurveRestore restore = restore(tenant);
     restore.setStatus(
-        new KurveRestore.Status(Phase.Restoring, "bank@nightly", null, null, List.of()));
+        new KurveRestore.Status(
+            Phase.Restoring, "bank@nightly", null, null, List.of(), null, null, null));
     world.admin.resource(restore).updateStatus();
     find();
 

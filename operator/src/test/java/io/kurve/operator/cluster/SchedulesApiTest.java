@@ -22,6 +22,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -108,6 +109,41 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(snapshots()).containsExactly("v7@by-hand", base());
     assertThat(readiness().holds()).isTrue();
     assertThat(entry("data").lastFailure()).isNotNull();
+  }
+
+  @Test
+  @Tag("long")
+  void r2AGroupSkipsRunsWhileItUploadsAndIsPrunedOnlyAfterACompleteOne() {
+    claim("data", handle("7"), "yes");
+    claim("wal", handle("8"), "yes");
+    schedule("groupByNamespace: true, backups: {objectStore: main, keep: 1}");
+    List<String> kept = new ArrayList<>();
+    for (boolean completes : new boolean[] {true, false, false, true, true}) {
+      run();
+      List<Job> group =
+          jobs().stream().filter(job -> Owned.name(job).startsWith("backup-")).toList();
+      assertThat(group)
+          .hasSize(2)
+          .allMatch(job ->
+              podOf(job)
+                  .getInitContainers()
+                  .getFirst()
+                  .getArgs()
+                  .contains("--label=kurve.io/group-size=2"));
+      kept.add(arguments(group.getFirst()).getLast());
+      succeed(group.getFirst(), "");
+      List<String> before = snapshots();
+      run();
+      assertThat(snapshots()).as("while a member uploads").isEqualTo(before);
+      if (completes) {
+        succeed(group.getLast(), "");
+      } else {
+        fail(group.getLast(), "kurve: the bucket is full");
+      }
+    }
+
+    String all = "--keep=" + Integer.MAX_VALUE;
+    assertThat(kept).containsExactly(all, "--keep=2", all, all, "--keep=2");
   }
 
   @Test

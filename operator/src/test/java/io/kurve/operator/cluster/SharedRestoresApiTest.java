@@ -114,6 +114,7 @@ class SharedRestoresApiTest extends RestoreFixture {
     world.backupPass();
 
     assertThat(world.engine.fileSystems).containsOnlyKeys(7L);
+    assertThat(arguments(job("abandon")).getLast()).startsWith(S3);
     assertThat(claim()).isEmpty();
   }
 

@@ -46,6 +46,7 @@ class StoreCopiesTest {
             "aws:kms",
             "alias/k",
             null,
+            null,
             null);
 
     List<StoreCopy> offered = copies(List.of(), store).offered();
@@ -168,6 +169,7 @@ class StoreCopiesTest {
         null,
         null,
         use,
+        null,
         null);
   }
 }

@@ -284,8 +284,8 @@ final class World implements AutoCloseable {
     do {
       died =
           surviving(_ -> {
-            new Schedules(context, clusters, (_, _) -> podLog).reconcile();
-            new Restores(context, clusters, (_, _) -> podLog).reconcile();
+            new Schedules(context, clusters, (_, _, _) -> podLog).reconcile();
+            new Restores(context, clusters, (_, _, _) -> podLog).reconcile();
             return dead;
           });
     } while (died);

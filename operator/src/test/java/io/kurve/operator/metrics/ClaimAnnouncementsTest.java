@@ -53,7 +53,8 @@ class ClaimAnnouncementsTest {
                     NIGHTLY.replace(", backups: {objectStore: vault}", ""),
                     NIGHTLY.substring(0, NIGHTLY.indexOf("status")))
                 .map(text -> new KubernetesSerialization().unmarshal(text, KurveSchedule.class))
-                .toList());
+                .toList(),
+            List.of());
     Claim.Backup succeeded =
         new Claim.Backup(
             "nightly", Optional.of(Instant.parse("2026-11-02T22:00:00Z")), Optional.empty());

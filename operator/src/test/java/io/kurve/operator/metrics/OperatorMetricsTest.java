@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.metrics.Inventory.Binding;
 import io.prometheus.client.Collector.MetricFamilySamples.Sample;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -47,6 +49,7 @@ class OperatorMetricsTest {
 
   private final KubernetesSerialization yaml = new KubernetesSerialization();
   private Instant now = Instant.parse("2026-11-03T00:00:00Z");
+  private final List<KurveRestore> standbys = new ArrayList<>();
   private final OperatorMetrics metrics = new OperatorMetrics(() -> now);
 
   @Test
@@ -135,6 +138,10 @@ class OperatorMetricsTest {
   /** The process tests do this for the other servers. */
   @Test
   void theReferenceHasEachMetricWithItsLabels() throws IOException {
+    standbys.add(
+        yaml.unmarshal(
+            "metadata: {name: site, creationTimestamp: '2030-01-01T00:00:00Z'}\nspec: {cluster: kurve, standby: {maxAge: 5m}}",
+            KurveRestore.class));
     take(Stream.of(volume("a:1", "data", "Bound")), NIGHTLY, TROUBLED);
 
     assertThat(Files.readString(Path.of("../docs/reference/metrics.md")))
@@ -164,7 +171,8 @@ class OperatorMetricsTest {
             volumes
                 .flatMap(text -> Binding.of(yaml.unmarshal(text, PersistentVolume.class)).stream())
                 .toList(),
-            Stream.of(schedules).map(text -> yaml.unmarshal(text, KurveSchedule.class)).toList());
+            Stream.of(schedules).map(text -> yaml.unmarshal(text, KurveSchedule.class)).toList(),
+            standbys);
     metrics.update(_ -> inventory);
   }
 

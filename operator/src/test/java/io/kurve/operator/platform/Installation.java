@@ -87,8 +87,7 @@ final class Installation {
             manifests.daemonSet(PodRole.VOLUME_HOST),
             manifests.cacheCleaner(false),
             manifests.daemonSet(PodRole.KEEPER),
-            new JobManifests(manifests)
-                .job(new JobManifests.Command(List.of(), Optional.empty()))));
+            new JobManifests(manifests).job(new JobManifests.Command(List.of()))));
   }
 
   <T> List<T> all(Class<T> kind) {

@@ -1,0 +1,106 @@
+package io.kurve.operator.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.backup.RestoreStep.Outcome;
+import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.OperatorContext;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The Job that finds the claims of a restore's namespaces. A standby repeats it every minute. */
+record ClaimSearch(
+    OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs) {
+  /** The status holds each backup's record up to twice, and an object may have about 1.5 MiB. */
+  private static final int MAX_RECORD_BYTES = 500 << 10;
+
+  /** A search that hangs, as on a dead share, must end so that the next one can start. */
+  private static final Duration MAX_DURATION = Duration.ofMinutes(15);
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** A claim, as {@code kurve backup claims --output json} describes it. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Found(
+      String namespace,
+      String name,
+      String state,
+      @JsonProperty("shared_file_system") boolean sharedFileSystem,
+      @Nullable FoundBackup backup) {
+    Optional<FoundBackup> chosen() {
+      return Optional.ofNullable(backup)
+          .map(one -> one.as(sharedFileSystem ? BackupKind.FILE_SYSTEM : BackupKind.VOLUME));
+    }
+
+    boolean isSkipped() {
+      return state.equals("skipped");
+    }
+  }
+
+  sealed interface Result {}
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Listing(List<Found> claims, List<String> warnings) implements Result {}
+
+  /** The search is running, or has failed. */
+  record NoListing(Outcome outcome) implements Result {}
+
+  Result poll() {
+    // A promotion needs a search that has begun after the request.
+    boolean isLast = restore.getSpec().promote() != null;
+    String name =
+        (isLast ? "last-search-" : "search-") + Owned.digest(restore.getMetadata().getUid());
+    Optional<Job> job = cluster.owned().named(Job.class, name);
+    if (job.isEmpty()) {
+      Commands commands =
+          Commands.of(cluster, cluster.backupStore(restore.getSpec().objectStore()), null);
+      ObjectNode manifest = cluster.jobs().job(commands.findClaims(restore.getSpec().source()));
+      manifest.withObject("/metadata").put("name", name);
+      manifest.withObject("/spec").put("activeDeadlineSeconds", MAX_DURATION.toSeconds());
+      cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
+    }
+    if (job.filter(Jobs::hasEnded).isEmpty()) {
+      return new NoListing(
+          Outcome.restoring(
+              "looking for backups" + job.flatMap(jobs::delay).map("; "::concat).orElse("")));
+    }
+    Result result =
+        Jobs.hasSucceeded(job.get())
+            ? parse(jobs.output(job.get()))
+            : new NoListing(Outcome.failed(jobs.failure(job.get())));
+    if (Jobs.isSpent(job.get(), context.clock().instant())
+        && !(isLast
+            && result instanceof Listing
+            && Restores.phaseOf(restore) != KurveRestore.Phase.Waiting)) {
+      cluster.owned().delete(job.get());
+    }
+    return result;
+  }
+
+  static Result parse(String log) {
+    try {
+      Listing listing =
+          JSON.readValue(
+              log.lines().filter(line -> line.startsWith("{\"claims\"")).findFirst().orElse(""),
+              Listing.class);
+      return JSON.writeValueAsString(listing.claims()).length() <= MAX_RECORD_BYTES
+          ? listing
+          : new NoListing(
+              Outcome.failed(
+                  "the %d claims are too many for one restore — divide source.namespaces among several"
+                      .formatted(listing.claims().size())));
+    } catch (JsonProcessingException _) {
+      return new NoListing(
+          Outcome.waiting(
+              "the log of the search is incomplete, so the search will be repeated — check that `kubectl logs` works"));
+    }
+  }
+}

@@ -1,0 +1,162 @@
+package io.kurve.operator.backup;
+
+import io.kurve.operator.api.KurveRestore.Phase;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Decides which backup each claim of a restore of namespaces gets. A standby repeats the first two
+ * steps:
+ *
+ * <pre>
+ *   a search finds a group ─► wanted ─► every member has it ─► applied ─► promotion
+ * </pre>
+ */
+final class RestorePlan {
+  final SortedMap<String, PlannedClaim> claims = new TreeMap<>();
+
+  /** Whether each group that the last {@link #accept} was given is wanted now. */
+  private boolean hasAllFound;
+
+  void add(PlannedClaim claim) {
+    claims.put(claim.title(), claim);
+  }
+
+  /**
+   * Takes over a search's groups. A claim that the search does not list stays as it is (rule R8).
+   *
+   * @return why groups are refused
+   */
+  List<String> accept(List<ClaimSearch.Found> found, Instant now) {
+    List<String> refusals = new ArrayList<>();
+    Map<String, Map<PlannedClaim, FoundBackup>> groups = new TreeMap<>();
+    for (ClaimSearch.Found one : found) {
+      PlannedClaim fresh = new PlannedClaim(one.namespace(), one.name(), now.toString());
+      PlannedClaim claim = claims.computeIfAbsent(fresh.title(), _ -> fresh);
+      one.chosen()
+          .ifPresent(backup ->
+              groups
+                  .computeIfAbsent(backup.group(), _ -> new LinkedHashMap<>())
+                  .put(claim, backup));
+      if (one.chosen().isEmpty() && claim.wanted.isEmpty()) {
+        claim.phase = one.isSkipped() ? Phase.Skipped : Phase.Failed;
+      }
+    }
+    hasAllFound = true;
+    for (Map<PlannedClaim, FoundBackup> group : groups.values()) {
+      List<String> own =
+          group.entrySet().stream()
+              .flatMap(one -> refusal(one.getKey(), one.getValue()).stream())
+              .toList();
+      refusals.addAll(own);
+      if (own.isEmpty() && !isBeingApplied(formerMembers(group.keySet()))) {
+        // The others have left the group. Their data stays.
+        formerMembers(group.keySet()).stream()
+            .filter(claim -> !group.containsKey(claim))
+            .forEach(claim -> {
+              claim.wanted = Optional.empty();
+              claim.phase = Phase.Skipped;
+            });
+        group.forEach((claim, backup) -> claim.wanted = Optional.of(backup));
+      }
+      group.forEach((claim, backup) -> hasAllFound &= claim.wanted.equals(Optional.of(backup)));
+    }
+    return refusals;
+  }
+
+  private static Optional<String> refusal(PlannedClaim claim, FoundBackup next) {
+    Optional<FoundBackup> last = claim.wanted.or(() -> claim.applied);
+    if (last.filter(known -> !known.origin().equals(next.origin())).isPresent()) {
+      return Optional.of(
+          "the newest backup of claim %s is of another volume or cluster, so the standby keeps its data — to follow the new volume, delete that claim's KurveRestore"
+              .formatted(claim.title()));
+    }
+    return last.filter(known -> next.time().isBefore(known.time()))
+        .map(known ->
+            "backup %s of claim %s is no longer complete, and a standby never goes back — run the source's schedule"
+                .formatted(known.name(), claim.title()));
+  }
+
+  /** The claims that want the same group as one of these. */
+  private List<PlannedClaim> formerMembers(Set<PlannedClaim> members) {
+    return groups(claim -> claim.wanted).stream()
+        .filter(group -> !Collections.disjoint(group, members))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  /** A group is finished before the next begins, or a slow member would never let any complete. */
+  private boolean isBeingApplied(List<PlannedClaim> members) {
+    return members.stream().anyMatch(PlannedClaim::isBehind)
+        && members.stream().noneMatch(claim -> claim.phase == Phase.Waiting)
+        && completeGroups(claim -> claim.wanted).stream().anyMatch(members::containsAll);
+  }
+
+  /**
+   * @param hasPoint whether a block claim's standby volume has the backup of this time
+   */
+  void recordApplied(BiPredicate<PlannedClaim, Instant> hasPoint) {
+    for (List<PlannedClaim> group : completeGroups(claim -> claim.wanted)) {
+      if (group.stream()
+          .allMatch(claim ->
+              claim
+                  .wanted
+                  .filter(backup -> backup.kind().isShared() || hasPoint.test(claim, backup.time()))
+                  .isPresent())) {
+        group.forEach(claim -> claim.applied = claim.wanted);
+      }
+    }
+  }
+
+  boolean hasAppliedAllFound() {
+    return hasAllFound && claims.values().stream().noneMatch(PlannedClaim::isBehind);
+  }
+
+  /**
+   * Returns to the completely applied groups (rule R9). A group without one finishes its first
+   * copy.
+   */
+  void beginPromotion() {
+    List<PlannedClaim> ready =
+        completeGroups(claim -> claim.applied).stream().flatMap(List::stream).toList();
+    List<PlannedClaim> copying =
+        completeGroups(claim -> claim.wanted).stream()
+            .filter(group -> Collections.disjoint(group, ready))
+            .flatMap(List::stream)
+            .toList();
+    for (PlannedClaim claim : claims.values()) {
+      if (!copying.contains(claim)) {
+        claim.wanted = claim.applied.filter(_ -> ready.contains(claim));
+      }
+      if (claim.wanted.isEmpty() && claim.phase != Phase.Skipped) {
+        claim.phase = Phase.Failed;
+      }
+    }
+  }
+
+  List<List<PlannedClaim>> completeGroups(Function<PlannedClaim, Optional<FoundBackup>> backup) {
+    return groups(backup).stream()
+        .filter(group -> group.size() == backup.apply(group.getFirst()).orElseThrow().groupSize())
+        .toList();
+  }
+
+  private Collection<List<PlannedClaim>> groups(
+      Function<PlannedClaim, Optional<FoundBackup>> backup) {
+    return claims.values().stream()
+        .filter(claim -> backup.apply(claim).isPresent())
+        .collect(Collectors.groupingBy(claim -> backup.apply(claim).orElseThrow().group()))
+        .values();
+  }
+}
