@@ -80,7 +80,7 @@ get_velero() {
 
 # Debian's PostgreSQL, with the name, the user and the socket folder of the official image.
 get_postgres() {
-  [ ! -e "$tools/postgres.tar" ] || return 0
+  [ ! "$tools/postgres.tar" -nt "$e2e/lib/tools.sh" ] || return 0
   need_packages /usr/lib/postgresql/15/bin/initdb:postgresql-15
   more_files=postgres_files make_image postgres.tar '"Cmd": ["postgres"]' "" -- postgres:15
 }
@@ -89,7 +89,7 @@ get_postgres() {
 postgres_files() {
   local program home=/usr/lib/postgresql/15
   cp --recursive --no-dereference --parents $home/lib/*.so /usr/share/{postgresql/15,zoneinfo} "$1"
-  for program in "$home"/bin/{initdb,postgres,psql,pg_isready,pg_amcheck} /usr/bin/locale; do
+  for program in "$home"/bin/{initdb,postgres,psql,pg_isready,pg_amcheck,pgbench} /usr/bin/locale; do
     cp --parents "$program" "$1"
     ln -s "$program" "$1/bin/"
     copy_libraries "$program" "$1"

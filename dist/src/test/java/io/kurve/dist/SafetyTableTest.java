@@ -22,17 +22,17 @@ final class SafetyTableTest {
   /** A rule's section: its heading, what it says, and its last paragraph, which lists the tests. */
   private static final Pattern RULE =
       Pattern.compile(
-          "(?ms)^### Rule (?<number>[DFS]?\\d+):.*?^\\*\\*Tests:\\*\\*(?<tests>.*?)(?=^#|\\z)");
+          "(?ms)^### Rule (?<number>[DFRS]?\\d+):.*?^\\*\\*Tests:\\*\\*(?<tests>.*?)(?=^#|\\z)");
 
   /** {@code Class.rule02…}, followed by a count if there is more than one such test. */
   private static final Pattern SHOWN =
       Pattern.compile(
-          "`(?<type>[A-Z]\\w+)\\.(?<prefix>rule\\w+|[df]\\d+)…`(?: \\((?<count>\\d+)(?=[,:)]))?");
+          "`(?<type>[A-Z]\\w+)\\.(?<prefix>rule\\w+|[dfr]\\d+)…`(?: \\((?<count>\\d+)(?=[,:)]))?");
 
   private static final Pattern NAMED =
       Pattern.compile("`(?<type>[A-Z]\\w+)(?:\\.(?<member>\\w+))?");
   private static final Pattern RULE_TEST =
-      Pattern.compile("void (?<name>(?:ruleS?|[df])\\d\\w*)\\(");
+      Pattern.compile("void (?<name>(?:ruleS?|[dfr])\\d\\w*)\\(");
 
   private static final Pattern ADR_TEST =
       Pattern.compile("`(?<type>[A-Z]\\w*(?:Test|IT|Contract))(?:\\.(?<member>\\w+))?");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Bugs are planted by long tests only; whoever changes what they need hears of it at once. */
 final class PlantedLinesTest {
-  private static final Pattern RULE = Pattern.compile("(?m)^### Rule ([DFS]?\\d+):");
+  private static final Pattern RULE = Pattern.compile("(?m)^### Rule ([DFRS]?\\d+):");
 
   private static final Map<String, String> WHY_NO_BUG =
       Map.of("10", "the golden files show it, and no single line breaks it");

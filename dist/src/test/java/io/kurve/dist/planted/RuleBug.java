@@ -35,6 +35,7 @@ record RuleBug(String name, WrongLine line, Witness witness, String finding) {
             AttachmentBugs.ALL,
             SnapshotBugs.ALL,
             BackupBugs.ALL,
+            RecoveryBugs.ALL,
             FileSystemBugs.ALL,
             SecurityBugs.ALL)
         .flatMap(List::stream);
@@ -47,6 +48,7 @@ record RuleBug(String name, WrongLine line, Witness witness, String finding) {
         .replaceFirst("^rule0?(\\d+).*", "$1")
         .replaceFirst("^ruleS(\\d+).*", "S$1")
         .replaceFirst("^f(\\d+).*", "F$1")
+        .replaceFirst("^r(\\d+).*", "R$1")
         .replaceFirst("^d(\\d+).*", "D$1");
   }
 

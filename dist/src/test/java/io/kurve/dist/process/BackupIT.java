@@ -430,6 +430,37 @@ class BackupIT {
     assertThat(run(PRUNE).ok().out()).contains("demo@old");
   }
 
+  @Test
+  void r14AnAbandonedRestoreOfAFileSystemLeavesNoVolumeAndNoObject() throws Exception {
+    Path mount = folder.resolve("web");
+    playground.json(
+        "fs", "create", "web", "--size", "64MiB", "--s3", server.endpoint() + "/data/web");
+    playground.json("fs", "mount", "web", mount.toString());
+    script("head -c 9M /dev/urandom >$1/file; sync $1/file", mount);
+    playground.json("fs", "unmount", mount.toString());
+    playground.json("fs", "snapshot", "create", "web@a");
+    run("fs", "backup", "create", "web@a").ok();
+    kill(
+        "PUT \\S+/copy/\\S+-\\p{XDigit}{16}",
+        "fs",
+        "backup",
+        "restore",
+        "web@a",
+        "web2",
+        "--data-s3=" + proxy.endpoint() + "/data/copy");
+    url = server.endpoint() + "/data/copy";
+
+    assertThat(json("backup", "abandon", "other").get("prefixes")).isEmpty();
+    assertThat(json("backup", "abandon", "web2").get("prefixes")).hasSize(1);
+
+    assertThat(keys("copy/")).isEmpty();
+    Deadline.await(
+        "the volumes are gone",
+        () -> volumeNames().stream().noneMatch(name -> name.startsWith("restoring-")));
+    playground.json("fs", "snapshot", "delete", "web@a");
+    playground.json("fs", "delete", "web", "--retention", "0");
+  }
+
   /** Makes demo@old and demo@new, which have the same content but share no objects. */
   void backUpTwice() throws Exception {
     write(16 * MIB, 2 * MIB);

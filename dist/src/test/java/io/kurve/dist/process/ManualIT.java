@@ -47,6 +47,11 @@ final class ManualIT {
         assertCurrent("use/backups", "key create result");
         assertCurrent("use/file-system-backups", "create restore result");
       }
+      assertCurrent("use/backup-folder", "create");
+      playground.json("snapshot", "create", "demo@tuesday");
+      playground.json(
+          "backup", "create", "demo@tuesday", "--folder", folder.resolve("nas").toString());
+      assertCurrent("use/standby", "commands");
     }
   }
 

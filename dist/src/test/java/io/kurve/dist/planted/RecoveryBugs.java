@@ -1,0 +1,137 @@
+package io.kurve.dist.planted;
+
+import java.util.List;
+
+/** Bugs against the rules of groups, standbys, mounted backups and backup folders. */
+final class RecoveryBugs {
+  static final List<RuleBug> ALL =
+      List.of(
+          new RuleBug(
+              "INCOMPLETE_GROUP_CHOSEN",
+              "backup",
+              "ClaimBackups",
+              "!one.isGrouped()",
+              "true",
+              "ClaimBackupsTest",
+              "r1OnlyACompleteGroupIsChosen",
+              "the chosen backups"),
+          new RuleBug(
+              "LAST_COMPLETE_GROUP_PRUNED",
+              "operator",
+              "backup/ClaimProgress",
+              "known.followsCompleteGroup()",
+              "true",
+              "backup/ClaimProgressTest",
+              "r2RetentionKeepsTheNewestCompleteGroup",
+              "the backups to keep"),
+          new RuleBug(
+              "AMBIGUOUS_SEARCH_ANSWERED",
+              "backup",
+              "ClaimBackups",
+              "kinds.size() > 1",
+              "false",
+              "ClaimBackupsTest",
+              "r3ASecondScheduleOrClusterFailsTheSearch",
+              "raise a throwable"),
+          new RuleBug(
+              "CHILD_DELETES_ITS_CLAIM",
+              "operator",
+              "backup/RestoreTarget",
+              "takenOver.isPresent() ||",
+              "takenOver.isPresent() &&",
+              "backup/RestoreTargetTest",
+              "r4OnlyTheOperatorsNamespaceKeepsAndTakesOverClaims",
+              "a child keeps its claim"),
+          new RuleBug(
+              "STRAY_WRITES_STAY",
+              "backup",
+              "StandbyWriter",
+              "changed.or(localChanges);",
+              "",
+              "StandbyTest",
+              "r5RandomHistoriesGivePointsThatEqualTheirBackups",
+              "the newest point"),
+          new RuleBug(
+              "REFUSED_SNAPSHOT_MEANS_NO_CHANGE",
+              "backup",
+              "StandbyVolume",
+              "this::allBlocks",
+              "_ -> new BitSet()",
+              "StandbyTest",
+              "r6EveryBlockIsComparedWithoutABaseOrATemporarySnapshot",
+              "the newest point"),
+          new RuleBug(
+              "APPLIED_POINT_DELETED",
+              "operator",
+              "backup/PlannedClaim",
+              "applied.map(FoundBackup::time)",
+              "wanted.map(FoundBackup::time)",
+              "backup/RestorePlanTest",
+              "r7TheAppliedGroupOutlastsAStalledMember",
+              "the kept points"),
+          new RuleBug(
+              "RECREATED_CLAIM_FOLLOWED",
+              "operator",
+              "backup/RestorePlan",
+              "!known.origin().equals(next.origin())",
+              "false",
+              "backup/RestorePlanTest",
+              "r8ANewVolumeAnOlderGroupAndAnEmptyListingChangeNothing",
+              "the refusals"),
+          new RuleBug(
+              "CLAIM_OUTSIDE_THE_GROUP_PROMOTED",
+              "operator",
+              "backup/RestorePlan",
+              "ready.contains(claim)",
+              "true",
+              "backup/RestorePlanTest",
+              "r9OnlyAPromotedCompleteGroupIsBound",
+              "the promoted backups"),
+          new RuleBug(
+              "REPEATED_PROMOTION_CHOOSES_AGAIN",
+              "backup",
+              "StandbyPromotion",
+              "deletePointsAfter(use.volume(), instant)",
+              "use.volume()",
+              "StandbyTest",
+              "r10AKilledPromotionIsRepeatedWithoutTouchingPromotedVolumes",
+              "the other member"),
+          new RuleBug(
+              "MOUNT_SHOWS_HIDDEN_BLOCKS",
+              "backup",
+              "BackupReader",
+              "overlay.live()",
+              "stored",
+              "BackupVolumeTest",
+              "r11ReadsFetchOnlyTheirPacksAndWritesStayInMemory",
+              "the blocks"),
+          new RuleBug(
+              "MISSING_SHARE_LOOKS_EMPTY",
+              "objectstore",
+              "FolderStore",
+              "!Files.isDirectory(root)",
+              "false",
+              "FolderStoreTest",
+              "r12AMissingRootIsAnErrorAndIsNotCreated",
+              "raise a throwable"),
+          new RuleBug(
+              "FOLDER_SWEPT_WITHOUT_A_TOMBSTONE",
+              "backup",
+              "Sweep",
+              "repository.mayHideFolders()",
+              "false",
+              "InterleavingTest",
+              "r13AFolderWithAHiddenCatalogLosesNoData",
+              "the warnings"),
+          new RuleBug(
+              "RESUMABLE_IMPORT_COLLECTED",
+              "backup",
+              "AbandonedRestores",
+              "!inUse.contains(prefix.uuid())",
+              "true",
+              "RecoveryPointsTest",
+              "r14AnAbandonedImportLeavesNothingWheneverItWasKilled",
+              "collected while it can resume"));
+
+  private RecoveryBugs() {}
+}
