@@ -133,14 +133,15 @@ public final class StandbyPromotion {
                         times.entrySet().stream()
                             .map(one -> describe(one.getKey(), one.getValue()))
                             .collect(Collectors.joining("; "))),
-                "apply the backups of one group of snapshots to all of them, or promote them one by one"));
+                (asOf.isPresent() ? "give a later --as-of, or " : "")
+                    + "complete a run of `kurve backup restore --standby` for each; promote volumes that were not snapshotted together one by one"));
   }
 
   private static String describe(String name, List<Instant> newestFirst) {
     return newestFirst.isEmpty()
         ? name + " has none"
-        : "%s has %d, from %s to %s"
-            .formatted(name, newestFirst.size(), newestFirst.getLast(), newestFirst.getFirst());
+        : "%s has backups from %s to %s"
+            .formatted(name, newestFirst.getLast(), newestFirst.getFirst());
   }
 
   private Map<String, Volume> switchOver(

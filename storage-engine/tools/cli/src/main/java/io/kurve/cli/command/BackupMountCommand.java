@@ -3,9 +3,12 @@ package io.kurve.cli.command;
 import io.kurve.backup.BackupVolume;
 import io.kurve.backup.Selection;
 import io.kurve.blockdev.block.StandaloneDevice;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.AttachmentId;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -50,6 +53,12 @@ final class BackupMountCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Selection selection = backup.selection();
     Optional<Path> point = Optional.ofNullable(directory);
+    if (!Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "mounting a backup needs root",
+          "run the command as root; `sudo -E` keeps the AWS_* variables");
+    }
     try (StopSignal stop = new StopSignal()) {
       try (BackupStore store = options.openToRead()) {
         // Far above a cluster's ids, so that no volume host takes the device for one of its own.

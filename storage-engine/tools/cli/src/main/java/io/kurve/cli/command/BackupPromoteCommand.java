@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
     name = "promote",
     description = {
       "Turns standbys into ordinary volumes, without the bucket.",
-      "All named volumes get the data of the newest instant that each of them has completely. Repeat the command after an interruption."
+      "All named volumes get the data of the newest instant that each of them has completely, and lose their standby snapshots, also newer ones. Repeat the command after an interruption."
     },
     mixinStandardHelpOptions = true)
 final class BackupPromoteCommand implements Callable<Integer> {

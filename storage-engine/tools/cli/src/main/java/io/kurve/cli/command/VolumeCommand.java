@@ -427,7 +427,10 @@ public final class VolumeCommand {
     } else {
       cluster.playground(session).detach(name, only, force);
     }
-    session.print(output, Map.of("name", name, "detached", true), () -> name + " is detached");
+    session.print(
+        output,
+        Map.of("name", name, "detached", true),
+        () -> name + " is detached" + only.map(" from "::concat).orElse(""));
     return 0;
   }
 
