@@ -39,9 +39,14 @@ final class LoopControl {
   private static final long FLAGS_IN_INFO = 52;
 
   private final Posix posix;
-  private final WriteBackShare share = new WriteBackShare();
+  private final WriteBackShare share;
 
   LoopControl(Posix posix) {
+    this(posix, new WriteBackShare(true));
+  }
+
+  LoopControl(Posix posix, WriteBackShare share) {
+    this.share = share;
     this.posix = posix;
   }
 

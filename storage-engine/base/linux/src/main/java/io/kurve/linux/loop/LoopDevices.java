@@ -28,8 +28,15 @@ public final class LoopDevices {
   private final DescriptorOwner descriptors;
 
   public LoopDevices(Posix posix, DescriptorOwner descriptors) {
+    this(posix, descriptors, true);
+  }
+
+  /**
+   * @param writesToChunkservers whether to warn if the devices' write-back can't be limited
+   */
+  public LoopDevices(Posix posix, DescriptorOwner descriptors, boolean writesToChunkservers) {
     this.posix = posix;
-    this.control = new LoopControl(posix);
+    this.control = new LoopControl(posix, new WriteBackShare(writesToChunkservers));
     this.descriptors = descriptors;
   }
 

@@ -24,7 +24,11 @@ final class WriteBackShare {
 
   private static final String ALL = "100";
 
-  private final AtomicBoolean warned = new AtomicBoolean();
+  private final AtomicBoolean warned;
+
+  WriteBackShare(boolean isNeeded) {
+    this.warned = new AtomicBoolean(!isNeeded);
+  }
 
   /** From now on it has a share of its own, also while there is room. */
   void limit(String device) {

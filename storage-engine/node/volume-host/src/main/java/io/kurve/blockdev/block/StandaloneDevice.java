@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,7 +63,7 @@ public final class StandaloneDevice {
       Path file = mounts.mount(volume, ended::complete).file();
       try {
         this.device =
-            new LoopDevices(posix, descriptors)
+            new LoopDevices(posix, descriptors, /* writesToChunkservers= */ false)
                 .configure(volume.attachment(), file, volume.volume().logicalBlockBytes());
       } finally {
         posix.unmount(String.valueOf(file.getParent()), Posix.MNT_DETACH);
@@ -85,11 +86,12 @@ public final class StandaloneDevice {
 
   /** The kernel replays the journal first. From then on, the device ends with its last mount. */
   public void mountReadOnly(Path directory) throws IOException, InterruptedException {
-    requireEmpty(directory);
     byte[] magic = new byte[XFS_MAGIC.length()];
     Stages.await(volume.read(0, ByteBuffer.wrap(magic)));
     // The original may be mounted on the same machine.
     String copy = new String(magic, StandardCharsets.US_ASCII).equals(XFS_MAGIC) ? ",nouuid" : "";
+    boolean isNew = !Files.exists(directory);
+    requireEmpty(directory);
     Optional<String> failure =
         run(
             "mount",
@@ -98,6 +100,9 @@ public final class StandaloneDevice {
             path().toString(),
             directory.toRealPath().toString());
     if (failure.isPresent()) {
+      if (isNew) {
+        Files.delete(directory);
+      }
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           "the file system of " + volume.volume().name() + " cannot be mounted: " + failure.get(),
@@ -120,20 +125,20 @@ public final class StandaloneDevice {
   }
 
   /** Unmounts the device everywhere. Files that are still open fail once this process has ended. */
-  public void remove() throws IOException, InterruptedException {
+  public void remove(Consumer<String> warn) throws IOException, InterruptedException {
     try {
       for (MountTable.Mount mount : MountTable.own().mounts().reversed()) {
         // After the end, the number may be another device's.
         if (mount.source().matches(path() + "(p\\d+)?") && !ended.isDone()) {
           run("umount", "-l", mount.point())
-              .ifPresent(cause -> LOG.warn("{} stays mounted: {}", mount.point(), cause));
+              .ifPresent(cause -> warn.accept(mount.point() + " stays mounted: " + cause));
         }
       }
     } finally {
       device.release(() -> {});
     }
     if (!Stages.ends(ended, MAX_WAIT_FOR_USERS)) {
-      LOG.warn("{} is still in use, and goes away when its last user closes it", path());
+      warn.accept(path() + " is still in use, and goes away when its last user closes it");
     }
   }
 

@@ -100,7 +100,7 @@ final class BackupMountCommand implements Callable<Integer> {
         volume.renewLease();
       }
     } finally {
-      device.remove();
+      device.remove(warning -> session.console().progress("warning: " + warning));
     }
   }
 }
