@@ -169,4 +169,47 @@ final class RecoveryIT {
     }
     playground.assertRefused(8, "mount the share", "backup", "list", small);
   }
+
+  @Test
+  void aStandbyFollowsARolledBackVolumeButNotARecreatedOne() throws Exception {
+    playground.json("volume", "create", "twice", "--size", "16MiB");
+    for (String snapshot : List.of("twice@a", "twice@b")) {
+      playground.json("snapshot", "create", snapshot);
+      playground.json("backup", "create", snapshot, store);
+      playground.json("backup", "restore", snapshot, "follower", "--standby", store);
+      playground.json("snapshot", "rollback", "twice@a");
+    }
+    playground.json("volume", "delete", "twice");
+    playground.json("volume", "create", "twice", "--size", "16MiB");
+    playground.json("snapshot", "create", "twice@c");
+    playground.json("backup", "create", "twice@c", store);
+
+    Shell.Result refused =
+        playground.kurve("backup", "restore", "twice@c", "follower", "--standby", store);
+    playground.json("backup", "abandon", "follower", "--standby");
+
+    assertThat(refused.err()).contains("is of another volume");
+    assertThat(playground.kurve("backup", "mount", "twice@c", folder + "/blank", store).err())
+        .contains("cannot be mounted");
+    assertThat(folder.resolve("blank")).doesNotExist();
+  }
+
+  @Test
+  void aPromotionToABlankPointGivesAVolumeThatANodeWouldFormat() throws Exception {
+    createVolume("late", "16MiB");
+    for (String snapshot : List.of("late@a", "late@b")) {
+      playground.json("snapshot", "create", snapshot);
+      playground.json("backup", "create", snapshot, store, key);
+      for (String name :
+          snapshot.equals("late@a") ? List.of("ahead", "behind") : List.of("ahead")) {
+        playground.json(
+            "backup", "restore", snapshot, name, "--standby", "--master-key=default", store, key);
+      }
+      script("dd if=/dev/urandom of=/dev/kurve/late bs=1M count=1 oflag=direct");
+    }
+
+    playground.json("backup", "promote", "ahead", "behind");
+
+    assertThat(playground.json("volume", "info", "ahead").get("mapped_bytes").asLong()).isZero();
+  }
 }

@@ -239,6 +239,7 @@ public final class BackupCreator {
           request.name(),
           source,
           content.shape(),
+          content.volumeCreated(),
           repository.now(),
           request.labels(),
           key.map(EncryptionKey::id),

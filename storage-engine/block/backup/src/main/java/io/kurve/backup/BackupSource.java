@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.Optional;
 import java.util.function.Function;
@@ -10,6 +11,10 @@ interface BackupSource {
   Description.Source source();
 
   Description.Shape shape();
+
+  default Instant volumeCreated() {
+    return Instant.EPOCH;
+  }
 
   /** Selects the earlier backups that may be parents. */
   Predicate<Description> parentFilter();

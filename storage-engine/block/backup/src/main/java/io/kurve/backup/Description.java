@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  * What a backup is of, and what it builds on. Stored as the start record, and in the manifest.
  *
  * @param format the version in the header of the backup's records
+ * @param volumeCreated tells a recreated volume from its namesake; the epoch if unknown
  * @param keyId present if the data is encrypted
  * @param parent the backup whose objects this one shares; empty for a full backup
  * @param resumed interrupted backups of the same snapshot, whose packs this one adopts
@@ -26,11 +27,15 @@ public record Description(
     BackupName name,
     Source source,
     Shape shape,
+    Instant volumeCreated,
     Instant started,
     Map<String, String> labels,
     Optional<String> keyId,
     Optional<BackupId> parent,
     List<BackupId> resumed) {
+
+  /** Stored as a label, so that earlier releases can read the record. */
+  private static final String VOLUME_CREATED = "kurve.io/volume-created";
 
   /** Identifies a snapshot. The time matters because a cluster on old metadata can repeat an id. */
   public record Source(ClusterId cluster, SnapshotId snapshot, Instant taken) {
@@ -53,7 +58,8 @@ public record Description(
   }
 
   Description withParent(Optional<BackupId> other) {
-    return new Description(format, id, name, source, shape, started, labels, keyId, other, resumed);
+    return new Description(
+        format, id, name, source, shape, volumeCreated, started, labels, keyId, other, resumed);
   }
 
   void write(Encoder out) {
@@ -70,33 +76,53 @@ public record Description(
         .flag(shape.shared())
         .optional(shape.formatted(), made -> out.text(made.fileSystem()).text(made.uuid()))
         .time(started)
-        .list(
-            new TreeMap<>(labels).entrySet(),
-            label -> out.text(label.getKey()).text(label.getValue()))
+        .list(storedLabels().entrySet(), label -> out.text(label.getKey()).text(label.getValue()))
         .optional(keyId, out::hex)
         .optional(parent, out::id)
         .list(resumed, out::id);
   }
 
+  private Map<String, String> storedLabels() {
+    Map<String, String> stored = new TreeMap<>(labels);
+    if (volumeCreated.toEpochMilli() > 0) {
+      stored.put(VOLUME_CREATED, Long.toString(volumeCreated.toEpochMilli()));
+    }
+    return stored;
+  }
+
   static Description read(Decoder in) {
     return new Description(
-        in.version(),
-        in.id(),
-        new BackupName(in.text(), in.text()),
-        new Source(
-            new ClusterId(new UUID(in.int64(), in.int64())),
-            new SnapshotId(in.positiveInt64()),
-            in.time()),
-        new Shape(
-            in.int64(),
-            in.int32(),
-            in.flag(),
-            in.optional(() -> new Volume.Formatted(in.text(), in.text()))),
-        in.time(),
-        readLabels(in),
-        in.optional(() -> in.hex(EncryptionKey.ID_BYTES)),
-        in.optional(in::id),
-        in.list(in::id));
+            in.version(),
+            in.id(),
+            new BackupName(in.text(), in.text()),
+            new Source(
+                new ClusterId(new UUID(in.int64(), in.int64())),
+                new SnapshotId(in.positiveInt64()),
+                in.time()),
+            new Shape(
+                in.int64(),
+                in.int32(),
+                in.flag(),
+                in.optional(() -> new Volume.Formatted(in.text(), in.text()))),
+            Instant.EPOCH,
+            in.time(),
+            readLabels(in),
+            in.optional(() -> in.hex(EncryptionKey.ID_BYTES)),
+            in.optional(in::id),
+            in.list(in::id))
+        .withCreationFromLabel();
+  }
+
+  /** Only a value that is written back unchanged, because the signature covers the encoding. */
+  private Description withCreationFromLabel() {
+    Map<String, String> others = new TreeMap<>(labels);
+    String millis = others.remove(VOLUME_CREATED);
+    if (millis == null || !millis.matches("[1-9]\\d{0,14}")) {
+      return this;
+    }
+    Instant created = Instant.ofEpochMilli(Long.parseLong(millis));
+    return new Description(
+        format, id, name, source, shape, created, started, others, keyId, parent, resumed);
   }
 
   private static Map<String, String> readLabels(Decoder in) {

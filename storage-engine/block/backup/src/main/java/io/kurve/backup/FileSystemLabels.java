@@ -117,6 +117,7 @@ record FileSystemLabels(
             stored.shape().logicalBlockBytes(),
             true,
             Optional.empty()),
+        stored.volumeCreated(),
         stored.started(),
         labels,
         stored.keyId(),

@@ -7,6 +7,8 @@ import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -50,12 +52,22 @@ record SnapshotSource(
 
   @Override
   public Description.Shape shape() {
-    boolean shared =
-        await(cluster.volumes().list()).stream()
-            .map(VolumeAdmin.VolumeUse::volume)
-            .anyMatch(volume -> volume.id().equals(snapshot.volume()) && volume.shared());
+    boolean shared = volume().filter(Volume::shared).isPresent();
     return new Description.Shape(
         snapshot.sizeBytes(), snapshot.logicalBlockBytes(), shared, snapshot.formatted());
+  }
+
+  /** Unlike the volume's id, this time survives a rollback. */
+  @Override
+  public Instant volumeCreated() {
+    return volume().map(Volume::created).orElse(Instant.EPOCH).truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  private Optional<Volume> volume() {
+    return await(cluster.volumes().list()).stream()
+        .map(VolumeAdmin.VolumeUse::volume)
+        .filter(volume -> volume.id().equals(snapshot.volume()))
+        .findFirst();
   }
 
   /** The backups of this and earlier snapshots that still exist. */

@@ -4,9 +4,11 @@ import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import java.time.Instant;
 import java.util.BitSet;
@@ -21,6 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -84,9 +87,7 @@ public final class StandbyPromotion {
             .or(() ->
                 StandbyVolume.inRecycleBin(cluster, all, standbyName)
                     .map(deleted -> await(cluster.volumes().undelete(deleted.id(), standbyName)))
-                    .map(volume ->
-                        new VolumeAdmin.VolumeUse(
-                            volume, List.of(), Optional.empty(), Optional.empty())));
+                    .map(StandbyPromotion::detached));
     Optional<VolumeAdmin.VolumeUse> named = StandbyVolume.active(all, name);
     if (standby.isPresent() && named.isPresent()) {
       throw new KurveException(
@@ -156,6 +157,13 @@ public final class StandbyPromotion {
               standby -> {
                 StandbyVolume volume = new StandbyVolume(cluster, standby.getValue());
                 held.put(standby.getKey(), volume);
+                Volume fenced = volume.blocks().volume();
+                Snapshot point = pointAt(fenced, instant).snapshot();
+                if (needsRollback(fenced, point)) {
+                  volume.close();
+                  volume = new StandbyVolume(cluster, detached(rollBack(fenced, point)));
+                  held.put(standby.getKey(), volume);
+                }
                 undoWritesAfter(volume, instant, copies);
               });
       standbys.values().forEach(use -> deletePointsAfter(use.volume(), instant));
@@ -167,18 +175,53 @@ public final class StandbyPromotion {
     }
   }
 
+  /** A node formats only a volume that has no segments, and no file system on record. */
+  private boolean needsRollback(Volume volume, Snapshot point) {
+    return point.formatted().isEmpty()
+        && (volume.formatted().isPresent() || (volume.mappedBytes() > 0 && isBlank(point)));
+  }
+
+  private boolean isBlank(Snapshot point) {
+    return LongStream.range(0, Math.ceilDiv(point.sizeBytes(), Geometry.SEGMENT_BYTES))
+        .allMatch(segment ->
+            await(cluster.snapshots().changedBlocks(point.id(), Optional.empty(), segment))
+                .isEmpty());
+  }
+
+  private Volume rollBack(Volume volume, Snapshot point) {
+    try {
+      // With this request id, a delayed second promotion cannot roll the promoted volume back.
+      return await(cluster.snapshots().rollback("promotion-" + volume.id().value(), point.id()));
+    } catch (KurveException refusal) {
+      if (refusal.code() != ErrorCode.NO_SPACE) {
+        throw refusal;
+      }
+      // A volume without files must not hold up the rest of its group.
+      progress.warn(
+          "volume %s had no file system yet, and no node will format it: %s — recreate its claim"
+              .formatted(volume.name(), refusal.text()));
+      return volume;
+    }
+  }
+
+  private static VolumeAdmin.VolumeUse detached(Volume volume) {
+    return new VolumeAdmin.VolumeUse(volume, List.of(), Optional.empty(), Optional.empty());
+  }
+
+  private StandbyPoint pointAt(Volume volume, Instant instant) {
+    return StandbyPoint.list(cluster.snapshots(), volume.id()).stream()
+        .filter(one -> one.taken().equals(instant))
+        .findFirst()
+        .orElseThrow(() ->
+            new KurveException(
+                ErrorCode.IN_USE,
+                "another command has deleted the chosen snapshot of volume " + volume.name(),
+                "repeat the promotion"));
+  }
+
   /** A rollback would reserve the volume's space a second time. */
   private void undoWritesAfter(StandbyVolume volume, Instant instant, Workers workers) {
-    StandbyPoint point =
-        volume.points().stream()
-            .filter(one -> one.taken().equals(instant))
-            .findFirst()
-            .orElseThrow(() ->
-                new KurveException(
-                    ErrorCode.IN_USE,
-                    "another command has deleted the chosen snapshot of volume "
-                        + volume.blocks().volume().name(),
-                    "repeat the promotion"));
+    StandbyPoint point = pointAt(volume.blocks().volume(), instant);
     IntFunction<BitSet> changes =
         volume.changesSince(Optional.of(point), new Workers(threads), progress);
     List<Integer> segments =

@@ -11,13 +11,16 @@ import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -42,14 +45,20 @@ public final class StandbyRestorer {
 
   private final Repository repository;
   private final ClusterAccess cluster;
+  private final List<Pool> pools;
   private final Request request;
   private final Progress progress;
   private final String standbyName;
 
   public StandbyRestorer(
-      Repository repository, ClusterAccess cluster, Request request, Progress progress) {
+      Repository repository,
+      ClusterAccess cluster,
+      List<Pool> pools,
+      Request request,
+      Progress progress) {
     this.repository = repository;
     this.cluster = cluster;
+    this.pools = pools;
     this.request = request;
     this.progress = progress;
     this.standbyName = StandbyVolume.nameFor(request.name());
@@ -62,7 +71,7 @@ public final class StandbyRestorer {
       // Before the fence, so that a mistaken command does not end a running one.
       existing.map(VolumeAdmin.VolumeUse::volume).ifPresent(volume -> prepare(volume, backup));
       try (StandbyVolume volume =
-          new StandbyVolume(cluster, existing.orElseGet(() -> create(backup)))) {
+          new StandbyVolume(cluster, existing.orElseGet(() -> create(download)))) {
         Optional<StandbyPoint> base = baseFor(volume.points(), backup);
         // Otherwise the source's pruning could take the backup that the next run continues from.
         download.setKeepsLease(
@@ -107,8 +116,12 @@ public final class StandbyRestorer {
     return StandbyVolume.active(all, standbyName);
   }
 
-  private VolumeAdmin.VolumeUse create(Description backup) {
+  private VolumeAdmin.VolumeUse create(Download download) {
+    Description backup = download.description();
     EncryptedVolumes.requireConsent(backup, request.encryption());
+    pools.stream()
+        .filter(pool -> pool.name().equals(request.pool()))
+        .forEach(pool -> requireReserve(pool, download));
     Description.Shape shape = backup.shape();
     VolumeAdmin.NewVolume wanted =
         new VolumeAdmin.NewVolume(
@@ -121,6 +134,37 @@ public final class StandbyRestorer {
     Volume created =
         await(cluster.volumes().create("standby-" + repository.newId(Stream.empty()), wanted));
     return new VolumeAdmin.VolumeUse(created, List.of(), Optional.empty(), Optional.empty());
+  }
+
+  /** The MDS would refuse the first point only after the whole download. */
+  private void requireReserve(Pool pool, Download download) {
+    long size = download.shape().sizeBytes();
+    BackupReader reader = download.reader();
+    long mapped =
+        IntStream.range(0, Math.toIntExact(Math.ceilDiv(size, Geometry.SEGMENT_BYTES)))
+            .filter(segment -> reader.reference(segment).isPresent())
+            .mapToLong(segment ->
+                Math.min(Geometry.SEGMENT_BYTES, size - Place.ofSegment(segment).offset()))
+            .sum();
+    long chunks = mapped / Geometry.CHUNK_BYTES * pool.snapshotReservePercent().orElse(0) / 100;
+    long reserve = chunks * Geometry.CHUNK_BYTES;
+    // With overcommit, the pool's limit is higher than the largest volume.
+    long limit = await(cluster.volumes().policy()).limitBytes(pool.capacityBytes());
+    // The MDS has the better explanation if the volume itself does not fit.
+    if (limit <= pool.capacityBytes()
+        && size <= pool.availableBytes()
+        && size + reserve > pool.availableBytes()) {
+      throw new KurveException(
+          ErrorCode.NO_SPACE,
+          "the standby of %s needs %s and a snapshot reserve of at least %s, but pool %s has %s available"
+              .formatted(
+                  request.name(),
+                  new ByteSize(size),
+                  new ByteSize(reserve),
+                  pool.name(),
+                  new ByteSize(pool.availableBytes())),
+          "add disks, delete and purge volumes, or lower the pool's snapshot reserve");
+    }
   }
 
   /** Refuses a backup that does not fit the volume, and grows the volume. */
@@ -155,6 +199,9 @@ public final class StandbyRestorer {
     }
     StandbyPoint base = points.getLast();
     if (!base.source().equals(sourceOf(backup))) {
+      throw ofAnotherVolume(backup);
+    }
+    if (backup.volumeCreated().isAfter(base.taken())) {
       throw ofAnotherVolume(backup);
     }
     if (backup.source().taken().isBefore(base.taken())) {
@@ -197,6 +244,15 @@ public final class StandbyRestorer {
 
   private void advance(StandbyVolume volume, Download download, StandbyPoint base) {
     Optional<Download> previous = openBase(base);
+    // An older volume can get the source's name too, as it leaves the recycle bin.
+    if (Stream.concat(previous.stream(), Stream.of(download))
+            .map(one -> one.description().volumeCreated())
+            .filter(Instant.EPOCH::isBefore)
+            .distinct()
+            .count()
+        > 1) {
+      throw ofAnotherVolume(download.description());
+    }
     previous.ifPresent(download::leaseWith);
     write(volume, download, previous.map(_ -> base), previous.map(Download::reader));
     finish(volume, download);

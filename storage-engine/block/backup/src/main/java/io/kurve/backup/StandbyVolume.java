@@ -151,7 +151,8 @@ final class StandbyVolume implements AutoCloseable {
     try {
       present = takeSnapshot(StandbyPoint.comparisonName(opened.attachment()));
     } catch (KurveException refusal) {
-      if (ExitCode.of(refusal.code()) == ExitCode.UNAVAILABLE) {
+      // The first point would be refused too, after another full download.
+      if (ExitCode.of(refusal.code()) == ExitCode.UNAVAILABLE || points().isEmpty()) {
         throw refusal;
       }
       progress.warn(

@@ -142,6 +142,7 @@ public final class BackupFuzzTest {
             plain.name(),
             plain.source(),
             plain.shape(),
+            plain.volumeCreated(),
             plain.started(),
             labels.addTo(Map.of()),
             plain.keyId(),

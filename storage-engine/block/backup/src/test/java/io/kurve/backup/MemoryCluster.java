@@ -309,7 +309,17 @@ final class MemoryCluster implements ClusterAccess {
 
     @Override
     public CompletionStage<Volume> rollback(String requestId, SnapshotId snapshot) {
-      throw new UnsupportedOperationException();
+      return call(
+          "rollback",
+          () -> {
+            Snapshot origin = taken(snapshot).snapshot();
+            MemoryVolume volume = byId(origin.volume());
+            refuseIf(volume.attached, ErrorCode.IN_USE);
+            refuseIf(freeBytes == 0, ErrorCode.NO_SPACE);
+            rollBack(volume, origin.name());
+            volume.record = VolumeFixture.from(volume.record).formatted(origin.formatted()).build();
+            return volume.record;
+          });
     }
 
     @Override
@@ -421,7 +431,7 @@ final class MemoryCluster implements ClusterAccess {
 
     @Override
     public CompletionStage<VolumePolicy> policy() {
-      throw new UnsupportedOperationException();
+      return call("policy", () -> VolumePolicy.STANDARD);
     }
 
     @Override

@@ -6,8 +6,11 @@ import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.StandbyPoint;
+import io.kurve.core.metadata.Volume;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -24,12 +27,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class StandbyTest {
   private static final long BLOCK = Geometry.BLOCK_BYTES;
 
   private Rig rig = small();
   private MemoryCluster site = new MemoryCluster(2);
+  private List<Pool> pools = List.of();
   private Optional<Integer> keep = Optional.empty();
 
   private static Rig small() {
@@ -40,7 +46,7 @@ final class StandbyTest {
     StandbyRestorer.Request request =
         new StandbyRestorer.Request(
             backup, name, Pool.DEFAULT, rig.key, EncryptedVolumes.Choice.NONE, keep);
-    var _ = new StandbyRestorer(rig.repository(view), site, request, rig.progress).run();
+    var _ = new StandbyRestorer(rig.repository(view), site, pools, request, rig.progress).run();
   }
 
   private void apply(String snapshot) {
@@ -261,5 +267,87 @@ final class StandbyTest {
     Rig.assertFails(ErrorCode.NOT_FOUND, "no standby of", () -> promote(standby().record.name()));
 
     assertNewestPointIs("a");
+  }
+
+  @Test
+  void r8ARecreatedSourceVolumeIsRefused() {
+    keep = Optional.of(1);
+    rig.key = Rig.KEY;
+    rig.volume.record =
+        VolumeFixture.from(rig.volume.record).created(Instant.ofEpochMilli(1)).build();
+    follow("a", 0);
+    follow("b", MIB);
+    Instant later = points().getLast().taken().plusMillis(1);
+    rig.volume.record = VolumeFixture.from(rig.volume.record).created(later).build();
+    rig.backUp("c", 0);
+    rig.volume.record =
+        VolumeFixture.from(rig.volume.record).created(Instant.ofEpochMilli(2)).build();
+    rig.backUp("d", 0);
+
+    Rig.assertFails(ErrorCode.REFUSED, "another volume", () -> apply("c"));
+    Rig.assertFails(ErrorCode.REFUSED, "another volume", () -> apply("d"));
+    assertNewestPointIs("b");
+    assertThat(rig.backups().list(Optional.empty(), Map.of()))
+        .allSatisfy(backup -> assertThat(backup.description().orElseThrow().labels()).isEmpty());
+  }
+
+  @Test
+  void aMissingSnapshotReserveCostsNoRepeatedDownload() {
+    rig = new Rig(VolumeFixture.builder().sizeBytes(10 * GIB));
+    rig.backUp("a", 0, GIB);
+    FaultyBucket view = rig.view();
+    pools = poolWithFullReserve(11 * GIB);
+    Rig.assertFails(
+        ErrorCode.NO_SPACE, "reserve of at least 2", () -> apply(view, Rig.named("a"), "new"));
+    assertThat(site.volumeNames()).isEmpty();
+
+    // Other volumes take the space during the first copy.
+    pools = poolWithFullReserve(12 * GIB);
+    site.refusedSnapshots = ".*";
+    Rig.assertFails(ErrorCode.NO_SPACE, "the cluster answers", () -> apply("a"));
+    Rig.assertFails(
+        ErrorCode.NO_SPACE, "the cluster answers", () -> apply(view, Rig.named("a"), "new"));
+    assertThat(view.requests("GET " + Rig.DATA)).isEmpty();
+
+    site.refusedSnapshots = "";
+    apply("a");
+    assertNewestPointIs("a");
+  }
+
+  private static List<Pool> poolWithFullReserve(long bytes) {
+    return List.of(
+        new Pool(
+            Pool.DEFAULT,
+            3,
+            FailureDomain.SERVER,
+            3,
+            3,
+            1,
+            0,
+            ClusterInspection.Health.OK,
+            bytes,
+            0,
+            bytes,
+            Optional.of(100)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPromotionToAnInstantBeforeTheFileSystemRemovesItsRecord(boolean hasSpace) {
+    follow("a");
+    apply(rig.bucket, Rig.named("a"), "wal");
+    rig.volume.record =
+        VolumeFixture.from(rig.volume.record)
+            .formatted(Optional.of(new Volume.Formatted("ext4", "uuid")))
+            .build();
+    follow("b", 0);
+    standby().attached = true;
+    site.freeBytes = hasSpace ? GIB : 0;
+
+    promote("new", "wal");
+
+    MemoryVolume promoted = site.active("new").orElseThrow();
+    assertThat(promoted.record.formatted().isEmpty()).isEqualTo(hasSpace);
+    assertThat(promoted.blocks).isEqualTo(rig.cluster.content("a"));
   }
 }

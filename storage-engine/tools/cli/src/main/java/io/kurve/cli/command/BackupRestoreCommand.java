@@ -7,6 +7,7 @@ import io.kurve.backup.Selection;
 import io.kurve.backup.StandbyRestorer;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.mds.volume.VolumeRules;
 import java.io.IOException;
 import java.util.Optional;
@@ -78,7 +79,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
       new RestoreCleanup(connection, session.console()).before(name);
       BackupRestorer.Restored restored =
           standby
-              ? new StandbyRestorer(store.repository(), connection.cluster(), request, progress)
+              ? new StandbyRestorer(
+                      store.repository(),
+                      connection.cluster(),
+                      Stages.await(session.servers(options.cluster).pools().listPools()),
+                      request,
+                      progress)
                   .run()
               : new BackupRestorer(store.repository(), connection.cluster())
                   .restore(selection, name, target, request.key(), choice, progress);
