@@ -80,6 +80,11 @@ public interface FileSystemSnapshots {
    */
   CompletionStage<SharedFileSystem> upgradeFileSystem(long id, int maxFormat);
 
+  /** Raises the file system to format 2. Programs for version 0.5.0 call this method. */
+  default CompletionStage<SharedFileSystem> upgradeFileSystem(long id) {
+    return upgradeFileSystem(id, SharedFileSystem.FORMAT_WITH_SNAPSHOTS);
+  }
+
   /** Releases a pin whose snapshot the MDS does not know. IN_USE if it knows the snapshot. */
   CompletionStage<Void> releasePin(long fileSystem, long pin);
 
