@@ -58,8 +58,8 @@ final class RecoveryBugs {
               "this::allBlocks",
               "_ -> new BitSet()",
               "StandbyTest",
-              "r6EveryBlockIsComparedWithoutABaseOrATemporarySnapshot",
-              "the newest point"),
+              "r6WithoutSnapshotsARunChangesNothingAndAPromotionComparesEveryBlock",
+              "the promoted volume"),
           new RuleBug(
               "APPLIED_POINT_DELETED",
               "operator",

@@ -57,7 +57,7 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     }
     world.engine.snapshot(
         Objects.requireNonNull(world.engine.volumes.get(volume)).volume().id(),
-        StandbyPoint.name(time(run), "0".repeat(8), "0".repeat(32)));
+        StandbyPoint.name(time(run), "0".repeat(6), StandbyPoint.UNKNOWN_CREATION, "0".repeat(32)));
     succeed(job, "");
     passes();
   }

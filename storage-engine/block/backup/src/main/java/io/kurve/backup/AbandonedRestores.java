@@ -4,11 +4,11 @@ import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -16,8 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Removes what unfinished restores and imports have left (rule R14). Their volumes go first. A new
@@ -25,23 +23,11 @@ import java.util.stream.Stream;
  * can complete the file system, and its objects and keep marks are garbage.
  */
 public final class AbandonedRestores {
-  /** As for incomplete backups. */
-  private static final Duration MAX_AGE = Duration.ofDays(7);
-
   /** An empty object that is in a new prefix from before its first write until its adoption. */
   private static final String MARKER = "restoring";
 
   /** The object that a metaserver writes when it serves the file system (ADR 095). */
   private static final String OWNER = "owner";
-
-  private static final Pattern STAGED =
-      Pattern.compile(
-          BackupRestorer.PREFIX
-              + ".+-[0-9a-f]{"
-              + StagedFileSystem.HASH_DIGITS
-              + "}-(metadata|data)");
-
-  private static final Optional<Duration> AT_ONCE = Optional.of(Duration.ZERO);
 
   private final FileSystemTarget target;
   private final ClusterAccess cluster;
@@ -66,57 +52,20 @@ public final class AbandonedRestores {
 
   /** Ends all attempts to restore or import under this name. Returns the deleted volumes' names. */
   public List<String> deleteVolumesOf(String name) {
-    return delete(
-        use ->
-            belongsTo(name, use.volume())
-                && (isIdle(use) || isUnambiguous(name) || !isStagedFor(name, use.volume())),
-        AT_ONCE);
+    return delete(use ->
+        use.volume().name().equals(RestoreVolumeNames.partial(name))
+            || (isStagedFor(name, use) && (isIdle(use) || RestoreVolumeNames.isUnambiguous(name))));
   }
 
   /** Deletes the earlier attempts of a restore that has succeeded. */
   public List<String> deleteSuperseded(String name) {
     return delete(
-        use -> isUnambiguous(name) && isIdle(use) && isStagedFor(name, use.volume()), AT_ONCE);
-  }
-
-  /** A file system's staged volumes show only the beginning of a longer name. */
-  private static boolean isUnambiguous(String name) {
-    return name.length() < StagedFileSystem.NAME_CHARACTERS;
-  }
-
-  /**
-   * Moves the volumes of restores that began over a week ago to the recycle bin. It does nothing
-   * while any restore runs, because one of a file system has a detached volume too.
-   *
-   * @param resumed the name of the caller's own restore, whose volumes stay
-   */
-  public List<String> deleteExpired(Instant now, String resumed) {
-    boolean noneRuns =
-        await(cluster.volumes().list()).stream()
-            .allMatch(use -> isIdle(use) || !isOfARestore(use.volume().name()));
-    return delete(
-        use ->
-            noneRuns
-                && isIdle(use)
-                && isOfARestore(use.volume().name())
-                && use.volume().created().plus(MAX_AGE).isBefore(now)
-                && !belongsTo(resumed, use.volume()),
-        Optional.empty());
-  }
-
-  /** Checks the hash where it can, because a user's name may end in twelve digits too. */
-  private static boolean isOfARestore(String volume) {
-    if (!BackupRestorer.TEMPORARY_NAME.matcher(volume).matches()) {
-      return STAGED.matcher(volume).matches();
-    }
-    String wanted = volume.substring(BackupRestorer.PREFIX.length(), volume.lastIndexOf('-'));
-    return wanted.length() == TemporaryVolume.NAME_CHARACTERS
-        || BackupRestorer.temporaryName(wanted).equals(volume);
+        use -> RestoreVolumeNames.isUnambiguous(name) && isIdle(use) && isStagedFor(name, use));
   }
 
   /** Moves a standby to the recycle bin, and deletes its snapshots. */
   public List<String> deleteStandby(String name) {
-    String standby = StandbyVolume.nameFor(name);
+    String standby = RestoreVolumeNames.standby(name);
     return StandbyPoint.deleteStandbys(cluster.volumes(), cluster.snapshots(), standby::equals)
         ? List.of(standby)
         : List.of();
@@ -126,34 +75,11 @@ public final class AbandonedRestores {
     return use.attachments().stream().noneMatch(one -> one.state() == Attachment.State.OPEN);
   }
 
-  private static boolean belongsTo(String name, Volume volume) {
-    return volume.name().equals(BackupRestorer.temporaryName(name)) || isStagedFor(name, volume);
+  private static boolean isStagedFor(String name, VolumeAdmin.VolumeUse use) {
+    return RestoreVolumeNames.isStagedFor(name, use.volume().name());
   }
 
-  /** A file system's volume has a second prefix, and a shortened name, while it is being filled. */
-  private static boolean isStagedFor(String name, Volume volume) {
-    String start =
-        BackupRestorer.PREFIX
-            + shortened(name, StagedFileSystem.NAME_CHARACTERS)
-            + "-"
-            + "#".repeat(StagedFileSystem.HASH_DIGITS);
-    return Stream.of(start + "-metadata", start + "-data")
-        .flatMap(staged ->
-            Stream.of(
-                staged,
-                BackupRestorer.PREFIX
-                    + shortened(staged, TemporaryVolume.NAME_CHARACTERS)
-                    + "-"
-                    + "#".repeat(TemporaryVolume.HASH_DIGITS)))
-        .anyMatch(form -> volume.name().matches(form.replace(".", "\\.").replace("#", "[0-9a-f]")));
-  }
-
-  private static String shortened(String text, int length) {
-    return text.substring(0, Math.min(text.length(), length));
-  }
-
-  private List<String> delete(
-      Predicate<VolumeAdmin.VolumeUse> which, Optional<Duration> retention) {
+  private List<String> delete(Predicate<VolumeAdmin.VolumeUse> which) {
     List<String> deleted = new ArrayList<>();
     for (VolumeAdmin.VolumeUse use : await(cluster.volumes().list())) {
       if (use.volume().state() == Volume.State.ACTIVE && which.test(use)) {
@@ -162,7 +88,7 @@ public final class AbandonedRestores {
         if (StandbyVolume.active(await(cluster.volumes().list()), use.volume().name())
             .filter(still -> still.volume().id().equals(use.volume().id()))
             .isPresent()) {
-          await(cluster.volumes().delete(use.volume().id(), retention));
+          await(cluster.volumes().delete(use.volume().id(), Optional.of(Duration.ZERO)));
           deleted.add(use.volume().name());
         }
       }

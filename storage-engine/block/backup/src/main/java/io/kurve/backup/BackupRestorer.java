@@ -6,6 +6,7 @@ import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.security.MasterKeyName;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -23,10 +23,6 @@ import java.util.stream.Stream;
  * restore of the same backup continues in it.
  */
 public final class BackupRestorer {
-  static final String PREFIX = "restoring-";
-  static final Pattern TEMPORARY_NAME =
-      Pattern.compile(PREFIX + ".+-[0-9a-f]{" + TemporaryVolume.HASH_DIGITS + "}");
-
   /** Repeating the command does not help after these, so the partial volume is deleted. */
   private static final Set<ErrorCode> PERMANENT =
       Set.of(
@@ -78,7 +74,8 @@ public final class BackupRestorer {
     } catch (KurveException failure) {
       if (isPermanent(failure)) {
         try {
-          warnOfLeftovers(use -> use.volume().name().equals(temporaryName(name)), progress);
+          warnOfLeftovers(
+              use -> use.volume().name().equals(RestoreVolumeNames.partial(name)), progress);
         } catch (KurveException unlisted) {
           failure.addSuppressed(unlisted);
         }
@@ -96,7 +93,9 @@ public final class BackupRestorer {
       Progress progress) {
     EncryptedVolumes.requireConsent(download.description(), encryption);
     warnOfLeftovers(
-        use -> use.attachments().isEmpty() && !use.volume().name().equals(temporaryName(name)),
+        use ->
+            use.attachments().isEmpty()
+                && !use.volume().name().equals(RestoreVolumeNames.partial(name)),
         progress);
     return restore(download, name, pool, encryption.masterKey());
   }
@@ -110,10 +109,10 @@ public final class BackupRestorer {
     await(cluster.volumes().list()).stream()
         .filter(use -> use.volume().state() == Volume.State.ACTIVE && which.test(use))
         .map(use -> use.volume().name())
-        .filter(TEMPORARY_NAME.asMatchPredicate())
+        .filter(RestoreVolumeNames::isPartial)
         .forEach(name ->
             progress.warn(
-                "volume %s of an unfinished restore takes space — repeat that restore, or run `kurve volume delete %s --retention 0`"
+                "volume %s of an unfinished restore takes space — repeat that restore, or run `kurve volume delete %s --retention 0`; otherwise it is deleted after a week"
                     .formatted(name, name)));
   }
 
@@ -122,7 +121,7 @@ public final class BackupRestorer {
     Description.Shape shape = download.shape();
     VolumeAdmin.NewVolume wanted =
         new VolumeAdmin.NewVolume(
-            temporaryName(name),
+            RestoreVolumeNames.partial(name),
             shape.sizeBytes(),
             shape.logicalBlockBytes(),
             shape.shared(),
@@ -135,7 +134,10 @@ public final class BackupRestorer {
   }
 
   private Volume create(VolumeAdmin.NewVolume wanted) {
-    return await(cluster.volumes().create("restore-" + repository.newId(Stream.empty()), wanted));
+    return await(
+        cluster
+            .volumes()
+            .create(RestoreVolumeNames.REQUEST_PREFIX + repository.newId(Stream.empty()), wanted));
   }
 
   /** Empty if the volume is a leftover that cannot be resumed. It is deleted then. */
@@ -216,10 +218,5 @@ public final class BackupRestorer {
       }
     }
     return fitting;
-  }
-
-  /** The same for every attempt, so that an attempt finds what an interrupted one has left. */
-  static String temporaryName(String name) {
-    return TemporaryVolume.nameFor(PREFIX, name);
   }
 }

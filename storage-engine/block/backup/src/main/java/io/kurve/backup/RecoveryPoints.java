@@ -166,7 +166,7 @@ public final class RecoveryPoints {
           ErrorCode.IN_USE,
           "another file system or an unfinished import may need its objects, and has left the keep mark "
               + kept.getFirst(),
-          "flatten or purge the file system whose cluster and UUID end the mark's name; if that one is gone, or its import or KurveRestore was given up, delete the mark from the bucket");
+          "flatten or purge the file system whose cluster and UUID end the mark's name; if its import was given up, run `kurve backup abandon NAME --s3 URL` on that cluster; if that cluster is gone, delete the mark from the bucket");
     }
     // A purge goes by key, and would delete a tombstone before the manifest that it cancels.
     catalog.entries().forEach(catalog::remove);

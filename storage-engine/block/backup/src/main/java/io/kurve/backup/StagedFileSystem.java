@@ -11,6 +11,7 @@ import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -29,9 +30,6 @@ import java.util.stream.Stream;
  * one.
  */
 final class StagedFileSystem {
-  static final int NAME_CHARACTERS = 30;
-  static final int HASH_DIGITS = 10;
-
   private final FileSystemTarget target;
   private final ClusterAccess cluster;
   private final FileSystems.NewFileSystem wanted;
@@ -57,11 +55,7 @@ final class StagedFileSystem {
             + " "
             + wanted.pool()
             + wanted.masterKey().map(master -> " " + master).orElse("");
-    this.namePrefix =
-        "restoring-%s-%s-"
-            .formatted(
-                name.substring(0, Math.min(name.length(), NAME_CHARACTERS)),
-                Sha256.hex(attempt.getBytes(StandardCharsets.UTF_8)).substring(0, HASH_DIGITS));
+    this.namePrefix = RestoreVolumeNames.stagedPrefix(name, attempt);
   }
 
   /**

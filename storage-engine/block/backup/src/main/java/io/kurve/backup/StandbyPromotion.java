@@ -4,6 +4,7 @@ import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
@@ -81,7 +82,7 @@ public final class StandbyPromotion {
   }
 
   private VolumeAdmin.VolumeUse find(List<VolumeAdmin.VolumeUse> all, String name) {
-    String standbyName = StandbyVolume.nameFor(name);
+    String standbyName = RestoreVolumeNames.standby(name);
     Optional<VolumeAdmin.VolumeUse> standby =
         StandbyVolume.active(all, standbyName)
             .or(() ->
@@ -222,8 +223,7 @@ public final class StandbyPromotion {
   /** A rollback would reserve the volume's space a second time. */
   private void undoWritesAfter(StandbyVolume volume, Instant instant, Workers workers) {
     StandbyPoint point = pointAt(volume.blocks().volume(), instant);
-    IntFunction<BitSet> changes =
-        volume.changesSince(Optional.of(point), new Workers(threads), progress);
+    IntFunction<BitSet> changes = volume.changesToUndo(point, new Workers(threads), progress);
     List<Integer> segments =
         IntStream.range(0, volume.segments())
             .filter(segment -> !changes.apply(segment).isEmpty())

@@ -6,6 +6,7 @@ import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
@@ -15,7 +16,6 @@ import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +28,11 @@ import java.util.stream.Stream;
  * of the next run, and to which a {@link StandbyPromotion} returns (ADR 212).
  */
 public final class StandbyRestorer {
-  private static final int SOURCE_DIGITS = 8;
+  private static final int SOURCE_DIGITS = 6;
+
+  /** One snapshot stays free for the promotion. */
+  private static final int MAX_POINTS = Snapshots.MOST_PER_VOLUME - 1;
+
   private static final int MAX_POINTS_WITHOUT_WARNING = 32;
 
   /**
@@ -61,7 +65,7 @@ public final class StandbyRestorer {
     this.pools = pools;
     this.request = request;
     this.progress = progress;
-    this.standbyName = StandbyVolume.nameFor(request.name());
+    this.standbyName = RestoreVolumeNames.standby(request.name());
   }
 
   public BackupRestorer.Restored run() {
@@ -198,10 +202,14 @@ public final class StandbyRestorer {
       return Optional.empty();
     }
     StandbyPoint base = points.getLast();
-    if (!base.source().equals(sourceOf(backup))) {
-      throw ofAnotherVolume(backup);
-    }
-    if (backup.volumeCreated().isAfter(base.taken())) {
+    if (!base.source().equals(sourceOf(backup))
+        || backup.volumeCreated().isAfter(base.taken())
+        // An older volume can get the source's name too, as it leaves the recycle bin.
+        || Stream.of(base.creation(), creationOf(backup))
+                .filter(creation -> !creation.equals(StandbyPoint.UNKNOWN_CREATION))
+                .distinct()
+                .count()
+            > 1) {
       throw ofAnotherVolume(backup);
     }
     if (backup.source().taken().isBefore(base.taken())) {
@@ -228,6 +236,11 @@ public final class StandbyRestorer {
     return Sha256.hex(source.getBytes(StandardCharsets.UTF_8)).substring(0, SOURCE_DIGITS);
   }
 
+  private static String creationOf(Description backup) {
+    long millis = backup.volumeCreated().toEpochMilli();
+    return millis > 0 ? "%04x".formatted(1 + millis % 0xffff) : StandbyPoint.UNKNOWN_CREATION;
+  }
+
   /** The first copy is an ordinary restore, so that it resumes without downloading again. */
   private void fill(StandbyVolume volume, Download download, boolean isNew) {
     BlockVolume blocks = volume.blocks();
@@ -243,16 +256,14 @@ public final class StandbyRestorer {
   }
 
   private void advance(StandbyVolume volume, Download download, StandbyPoint base) {
-    Optional<Download> previous = openBase(base);
-    // An older volume can get the source's name too, as it leaves the recycle bin.
-    if (Stream.concat(previous.stream(), Stream.of(download))
-            .map(one -> one.description().volumeCreated())
-            .filter(Instant.EPOCH::isBefore)
-            .distinct()
-            .count()
-        > 1) {
-      throw ofAnotherVolume(download.description());
+    if (volume.points().size() >= MAX_POINTS) {
+      throw new KurveException(
+          ErrorCode.NO_SPACE,
+          "the standby of %s has reached the limit of %d applied backups"
+              .formatted(request.name(), MAX_POINTS),
+          "add --keep N, with a lower N, to delete the older ones");
     }
+    Optional<Download> previous = openBase(base);
     previous.ifPresent(download::leaseWith);
     write(volume, download, previous.map(_ -> base), previous.map(Download::reader));
     finish(volume, download);
@@ -285,7 +296,7 @@ public final class StandbyRestorer {
       Download download,
       Optional<StandbyPoint> point,
       Optional<BackupReader> base) {
-    IntFunction<BitSet> local = volume.changesSince(point, repository.workers(), progress);
+    IntFunction<BitSet> local = volume.changesToApply(point, repository.workers());
     StandbyWriter writer =
         new StandbyWriter(volume, download.reader(), base, repository.workers(), progress);
     download.explainDeletion(() -> writer.run(local));
@@ -298,7 +309,8 @@ public final class StandbyRestorer {
         .formatted()
         .ifPresent(made -> await(cluster.recordFileSystem(volume.blocks(), made)));
     volume.addPoint(
-        StandbyPoint.name(backup.source().taken(), sourceOf(backup), backup.id().value()));
+        StandbyPoint.name(
+            backup.source().taken(), sourceOf(backup), creationOf(backup), backup.id().value()));
     download.setKeepsLease(true);
   }
 
@@ -309,7 +321,7 @@ public final class StandbyRestorer {
     if (request.keep().isEmpty() && points.size() > MAX_POINTS_WITHOUT_WARNING) {
       progress.warn(
           "volume %s has %d snapshots, of at most %d — add --keep N to delete the older ones"
-              .formatted(standbyName, points.size(), Snapshots.MOST_PER_VOLUME));
+              .formatted(standbyName, points.size(), MAX_POINTS));
     }
   }
 }

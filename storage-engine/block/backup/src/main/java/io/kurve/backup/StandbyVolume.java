@@ -51,10 +51,6 @@ final class StandbyVolume implements AutoCloseable {
     }
   }
 
-  static String nameFor(String promotedName) {
-    return TemporaryVolume.nameFor(StandbyPoint.VOLUME_PREFIX, promotedName);
-  }
-
   static Optional<VolumeAdmin.VolumeUse> active(List<VolumeAdmin.VolumeUse> all, String name) {
     return named(all, name, Volume.State.ACTIVE).findFirst();
   }
@@ -138,21 +134,21 @@ final class StandbyVolume implements AutoCloseable {
   }
 
   /**
-   * For each segment, the blocks that may differ from the point, or from zeros if there is none.
-   * These are all blocks if the cluster cannot tell (rule R6).
+   * For each segment, the blocks that may differ from the point, or from zeros if there is none. A
+   * refused snapshot ends the run, because its point would be refused too.
    */
-  IntFunction<BitSet> changesSince(
-      Optional<StandbyPoint> point, Workers workers, Progress progress) {
-    Snapshots snapshots = cluster.snapshots();
-    await(snapshots.listSnapshots(Optional.of(record.id()))).stream()
-        .filter(StandbyPoint::isComparison)
-        .forEach(leftover -> await(snapshots.deleteSnapshot(leftover.id())));
+  IntFunction<BitSet> changesToApply(Optional<StandbyPoint> point, Workers workers) {
+    return changes(
+        takeComparison(StandbyPoint.comparisonName(opened.attachment())), point, workers);
+  }
+
+  /** The same for a promotion, which compares all blocks if the snapshot is refused (rule R6). */
+  IntFunction<BitSet> changesToUndo(StandbyPoint point, Workers workers, Progress progress) {
     Snapshot present;
     try {
-      present = takeSnapshot(StandbyPoint.comparisonName(opened.attachment()));
+      present = takeComparison(StandbyPoint.promotionName(opened.attachment()));
     } catch (KurveException refusal) {
-      // The first point would be refused too, after another full download.
-      if (ExitCode.of(refusal.code()) == ExitCode.UNAVAILABLE || points().isEmpty()) {
+      if (ExitCode.of(refusal.code()) == ExitCode.UNAVAILABLE) {
         throw refusal;
       }
       progress.warn(
@@ -160,6 +156,19 @@ final class StandbyVolume implements AutoCloseable {
               .formatted(record.name(), refusal.text()));
       return this::allBlocks;
     }
+    return changes(present, Optional.of(point), workers);
+  }
+
+  private Snapshot takeComparison(String name) {
+    await(cluster.snapshots().listSnapshots(Optional.of(record.id()))).stream()
+        .filter(StandbyPoint::isComparison)
+        .forEach(leftover -> await(cluster.snapshots().deleteSnapshot(leftover.id())));
+    return takeSnapshot(name);
+  }
+
+  private IntFunction<BitSet> changes(
+      Snapshot present, Optional<StandbyPoint> point, Workers workers) {
+    Snapshots snapshots = cluster.snapshots();
     Optional<SortedMap<Integer, SegmentChanges>> changes =
         point.isPresent()
             ? Changes.after(snapshots, workers, present, point.get().snapshot().id())

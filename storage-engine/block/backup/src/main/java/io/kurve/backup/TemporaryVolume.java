@@ -9,7 +9,6 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.unit.TimeSpan;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -23,9 +22,6 @@ final class TemporaryVolume implements AutoCloseable {
   /** The client waits for a quorum without limit, but a command must end. */
   private static final Duration STALL_LIMIT = Duration.ofMinutes(5);
 
-  static final int NAME_CHARACTERS = 40;
-  static final int HASH_DIGITS = 12;
-
   private final ClusterAccess cluster;
   private final Volume created;
   private @Nullable BlockVolume opened;
@@ -34,15 +30,6 @@ final class TemporaryVolume implements AutoCloseable {
   TemporaryVolume(ClusterAccess cluster, Volume created) {
     this.cluster = cluster;
     this.created = created;
-  }
-
-  /** The name of a volume until it gets the wanted one. */
-  static String nameFor(String prefix, String wanted) {
-    return "%s%s-%s"
-        .formatted(
-            prefix,
-            wanted.substring(0, Math.min(wanted.length(), NAME_CHARACTERS)),
-            Sha256.hex(wanted.getBytes(StandardCharsets.UTF_8)).substring(0, HASH_DIGITS));
   }
 
   BlockVolume open() {

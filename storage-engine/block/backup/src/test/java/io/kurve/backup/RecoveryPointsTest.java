@@ -15,8 +15,6 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.WrappedKey;
-import io.kurve.testkit.volume.VolumeFixture;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -153,23 +151,6 @@ final class RecoveryPointsTest {
     assertThat(new AbandonedRestores(target).collect(rig.repository(rig.bucket))).hasSize(1);
 
     assertThat(rig.keys(".*")).isEqualTo(kept);
-  }
-
-  @Test
-  void r14OnlyOldIdleRestoresExpire() {
-    String abandoned = BackupRestorer.temporaryName("db");
-    target.cluster.add(VolumeFixture.builder().name(abandoned));
-    target.cluster.add(VolumeFixture.builder().name("restoring-db-202601311200"));
-    MemoryVolume own =
-        target.cluster.add(VolumeFixture.builder().name(BackupRestorer.temporaryName("own")));
-    AbandonedRestores restores = new AbandonedRestores(target);
-
-    assertThat(restores.deleteExpired(own.record.created().plus(Rig.WEEK), "own")).isEmpty();
-    own.attached = true;
-    assertThat(restores.deleteExpired(Instant.MAX, "own")).isEmpty();
-    own.attached = false;
-    assertThat(restores.deleteExpired(Instant.MAX, "own")).containsExactly(abandoned);
-    assertThat(target.cluster.volumeNames()).as("in the recycle bin").contains(abandoned);
   }
 
   private List<Backup> listed() {

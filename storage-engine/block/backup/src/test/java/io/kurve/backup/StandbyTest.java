@@ -9,6 +9,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.object.InspectableStore;
@@ -65,7 +66,7 @@ final class StandbyTest {
   }
 
   private MemoryVolume standby() {
-    return site.active(StandbyVolume.nameFor("new")).orElseThrow();
+    return site.active(RestoreVolumeNames.standby("new")).orElseThrow();
   }
 
   private List<StandbyPoint> points() {
@@ -187,13 +188,12 @@ final class StandbyTest {
   }
 
   @Test
-  void r6EveryBlockIsComparedWithoutABaseOrATemporarySnapshot() {
+  void r6EveryBlockIsComparedWithoutABase() {
     for (Runnable fault :
         List.<Runnable>of(
             () -> rig.delete(rig.bucket, "a"),
             () -> rig.key = Rig.KEY,
-            () -> rig.keys(Rig.TABLE).forEach(table -> await(rig.bucket.delete(table))),
-            () -> site.refusedSnapshots = "comparison.*")) {
+            () -> rig.keys(Rig.TABLE).forEach(table -> await(rig.bucket.delete(table))))) {
       rig = small();
       site = new MemoryCluster(2);
       follow("a", 0, MIB);
@@ -205,6 +205,45 @@ final class StandbyTest {
 
       assertNewestPointIs("b");
     }
+  }
+
+  @Test
+  void r6WithoutSnapshotsARunChangesNothingAndAPromotionComparesEveryBlock() {
+    follow("a", 0, MIB);
+    rig.backUp("b", BLOCK);
+    site.refusedSnapshots = ".*";
+    FaultyBucket view = rig.view();
+
+    Rig.assertFails(
+        ErrorCode.NO_SPACE, "the cluster answers", () -> apply(view, Rig.named("b"), "new"));
+    assertThat(view.requests("GET " + Rig.DATA)).isEmpty();
+    assertThat(standby().blocks).isEqualTo(rig.cluster.content("a"));
+
+    standby().set(2 * MIB, 999);
+    promote("new");
+    assertThat(site.active("new").orElseThrow().blocks)
+        .as("the promoted volume")
+        .isEqualTo(rig.cluster.content("a"));
+  }
+
+  @Test
+  void aStandbyLeavesOneSnapshotForItsPromotion() {
+    follow("a", 0);
+    StandbyPoint first = points().getFirst();
+    for (int older = 1; older < 255; older++) {
+      site.snapshot(
+          standby(),
+          StandbyPoint.name(
+              first.taken().minusMillis(older), first.source(), first.creation(), first.backup()));
+    }
+    rig.backUp("b", 0);
+
+    Rig.assertFails(ErrorCode.NO_SPACE, "limit of 255", () -> apply("b"));
+    keep = Optional.of(2);
+    apply("b");
+
+    assertThat(points()).hasSize(2);
+    assertNewestPointIs("b");
   }
 
   @Test
@@ -241,7 +280,7 @@ final class StandbyTest {
         site.active("new").orElseThrow().set(0, 999);
         expected.put(0L, 999L);
         Rig.assertFails(ErrorCode.ALREADY_EXISTS, "promoted volume", () -> apply("b"));
-        site.active(StandbyVolume.nameFor("wal"))
+        site.active(RestoreVolumeNames.standby("wal"))
             .ifPresent(_ -> apply(rig.bucket, Rig.named("b"), "wal"));
       }
 
@@ -283,6 +322,8 @@ final class StandbyTest {
     rig.volume.record =
         VolumeFixture.from(rig.volume.record).created(Instant.ofEpochMilli(2)).build();
     rig.backUp("d", 0);
+    // The standby must know its source without the base.
+    rig.delete(rig.bucket, "b");
 
     Rig.assertFails(ErrorCode.REFUSED, "another volume", () -> apply("c"));
     Rig.assertFails(ErrorCode.REFUSED, "another volume", () -> apply("d"));

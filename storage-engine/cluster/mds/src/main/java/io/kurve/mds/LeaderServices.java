@@ -72,6 +72,7 @@ import io.kurve.mds.volume.Publications;
 import io.kurve.mds.volume.PublishedVolumes;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
+import io.kurve.mds.volume.RestoreExpiry;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SyncRounds;
 import io.kurve.mds.volume.VolumeKeyRecord;
@@ -116,6 +117,7 @@ final class LeaderServices {
   private final Assignments assignments;
   private final SnapshotService snapshots;
   private final SnapshotSweep fileSystemSweep;
+  private final RestoreExpiry restoreExpiry;
   private final EmptySegments emptySegments;
   private final ScrubService scrub;
   private final MasterKeyWatch masterKeys;
@@ -236,6 +238,8 @@ final class LeaderServices {
             fileSystems,
             snapshots.backing(),
             () -> isNewestForMost() && recovery.waitsFor().isEmpty());
+    this.restoreExpiry =
+        new RestoreExpiry(context, volumes, () -> isNewestForMost() && recovering().isEmpty());
     this.emptySegments = new EmptySegments(context, detector, this::isNewestForMost);
     this.scrub = new ScrubService(context, detector, this::isNewest);
     ErasePermits erasePermits = new ErasePermits(context, detector, behind, scrub);
@@ -428,6 +432,7 @@ final class LeaderServices {
       assignments.resume();
       snapshots.resume();
       fileSystemSweep.resume();
+      restoreExpiry.resume();
       emptySegments.resume();
       scrub.resume();
       masterKeys.resume();

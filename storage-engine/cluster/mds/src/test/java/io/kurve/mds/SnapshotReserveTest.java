@@ -18,6 +18,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The pool has one copyset and 504 slots, and a GiB takes 64 of them. */
 class SnapshotReserveTest {
@@ -91,6 +93,21 @@ class SnapshotReserveTest {
 
     setReserve(0);
     assertThat(user.snapshot(db, "second").name()).isEqualTo("second");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 100})
+  void onlyThePromotionOfAStandbyNeedsNoReserve(int percent) {
+    Volume standby = user.volume("standby-db", GIB, "x", 0);
+    Volume other = user.volume("other", 6 * GIB, "x", 0);
+    setReserve(percent);
+    reportExtents(504 - 448 - 13);
+
+    assertThat(cluster.refusal(user.startSnapshot(standby, "comparison-1")).code())
+        .isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(cluster.refusal(user.startSnapshot(other, "promotion-1")).code())
+        .isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(user.snapshot(standby, "promotion-1").name()).isEqualTo("promotion-1");
   }
 
   @Test

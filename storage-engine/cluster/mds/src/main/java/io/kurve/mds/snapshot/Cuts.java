@@ -212,7 +212,7 @@ final class Cuts {
           "a volume is named twice in the group " + names(order), "name each volume once");
     }
     volumes.forEach(volume -> check(volume, order));
-    admission.require(volumes);
+    admission.require(volumes, order.name());
 
     Ids.Taken ids = context.ids().take(IdKind.GENERAL, volumes.size());
     SnapshotRecord.Request request =

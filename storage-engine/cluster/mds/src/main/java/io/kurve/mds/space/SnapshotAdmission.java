@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.unit.Count;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.topology.FailureDetector;
@@ -54,7 +55,16 @@ public final class SnapshotAdmission {
   /**
    * @throws KurveException NO_SPACE
    */
-  public void require(List<VolumeRecord> volumes) {
+  public void require(List<VolumeRecord> volumes, String snapshotName) {
+    require(volumes.stream().filter(volume -> needsReserve(volume, snapshotName)).toList());
+  }
+
+  /** Without its snapshot, a promotion would have to read the whole volume. */
+  private static boolean needsReserve(VolumeRecord volume, String snapshotName) {
+    return !StandbyPoint.isOfPromotion(volume.name(), snapshotName);
+  }
+
+  private void require(List<VolumeRecord> volumes) {
     List<VolumeId> ids = volumes.stream().map(VolumeRecord::id).toList();
     ExtentSpace disks = new ExtentSpace(context.image(), detector.slotUse());
     for (String name : volumes.stream().map(VolumeRecord::pool).distinct().toList()) {
@@ -87,7 +97,11 @@ public final class SnapshotAdmission {
   public CompletionStage<Void> confirm(List<SnapshotRecord> taking) {
     List<VolumeRecord> guaranteed =
         taking.stream()
-            .flatMap(snapshot -> volumeTable.volume(snapshot.volume()).stream())
+            .flatMap(snapshot ->
+                volumeTable
+                    .volume(snapshot.volume())
+                    .filter(volume -> needsReserve(volume, snapshot.name()))
+                    .stream())
             .filter(this::hasFullReserve)
             .toList();
     return guaranteed.isEmpty()

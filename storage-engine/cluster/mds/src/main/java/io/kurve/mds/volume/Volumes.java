@@ -37,6 +37,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The life of volumes: create, grow, delete, undelete, purge. */
 public final class Volumes implements VolumeAdmin {
@@ -160,9 +162,21 @@ public final class Volumes implements VolumeAdmin {
   @Override
   public CompletionStage<Void> delete(VolumeId id, Optional<Duration> retention) {
     retention.ifPresent(VolumeRules::retention);
+    return delete(() -> decideDelete(id, retention));
+  }
+
+  /** Checks the condition in the deleting transaction. */
+  CompletionStage<Void> deleteIf(VolumeId id, Predicate<VolumeRecord> condition) {
+    return delete(() ->
+        volumeTable.volume(id).filter(condition).isPresent()
+            ? decideDelete(id, Optional.empty())
+            : Decision.reply(false));
+  }
+
+  private CompletionStage<Void> delete(Supplier<Decision<Boolean>> decision) {
     return context
         .gate()
-        .write(() -> decideDelete(id, retention))
+        .write(decision)
         .thenAccept(_ -> {
           bin.resume();
           purge.resume();
@@ -388,11 +402,9 @@ public final class Volumes implements VolumeAdmin {
 
   /** Whether a listed snapshot of a volume in use has all of this volume's data (ADR 202). */
   private boolean isRedundantClone(VolumeRecord volume) {
-    // A recovered record may be older than the first write.
-    boolean recovered =
-        clusterTable.recovery().filter(last -> volume.id().value() <= last.highestId()).isPresent();
     return volume.state() == Volume.State.ACTIVE
-        && !recovered
+        // A recovered record may be older than the first write.
+        && !isRecovered(volume)
         && bin.mayBeSkipped()
         && snapshotTable
             .asClone(volume.id())
@@ -403,6 +415,14 @@ public final class Volumes implements VolumeAdmin {
             .filter(
                 origin -> snapshotTable.owner(origin, volumeTable).state() == Volume.State.ACTIVE)
             .isPresent();
+  }
+
+  /** Whether the record may come from an older copy of the metadata. */
+  boolean isRecovered(VolumeRecord volume) {
+    return clusterTable
+        .recovery()
+        .filter(last -> volume.id().value() <= last.highestId())
+        .isPresent();
   }
 
   private Decision<Boolean> decidePurge(VolumeId id) {

@@ -76,7 +76,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
       StandbyRestorer.Request request =
           new StandbyRestorer.Request(
               selection, name, target, key.read(), choice, Optional.ofNullable(keep));
-      new RestoreCleanup(connection, session.console()).before(name);
       BackupRestorer.Restored restored =
           standby
               ? new StandbyRestorer(

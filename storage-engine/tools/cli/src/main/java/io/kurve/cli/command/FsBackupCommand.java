@@ -134,8 +134,6 @@ final class FsBackupCommand {
             earlyReplies);
     try (BackupStore store = options.openToRead();
         FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {
-      RestoreCleanup cleanup = new RestoreCleanup(connection, session.console());
-      cleanup.before(name);
       FileSystemBackups.Restored restored =
           new FileSystemBackups(store.repository())
               .restore(
@@ -145,7 +143,7 @@ final class FsBackupCommand {
                   key.read(),
                   connection,
                   output.progress("restoring " + selection.name()));
-      cleanup.after(restored.fileSystem());
+      new RestoreCleanup(connection, session.console()).after(restored.fileSystem());
       RestoreView view =
           new RestoreView(BackupView.of(restored.backup()), name, restored.fileSystem().id());
       return output.show(

@@ -79,8 +79,6 @@ final class FsImportCommand implements Callable<Integer> {
     BackupOutput output = new BackupOutput(session.console());
     try (BackupBucket bucket = BackupBucket.open(url, cluster);
         FileSystemConnection connection = new FileSystemConnection(session, cluster)) {
-      RestoreCleanup cleanup = new RestoreCleanup(connection, session.console());
-      cleanup.before(newName);
       FileSystemBackups.Restored imported =
           new Importer(bucket.repository())
               .importPoint(
@@ -93,7 +91,7 @@ final class FsImportCommand implements Callable<Integer> {
                   Optional.ofNullable(masterKey).map(MasterKeyName::parse),
                   earlyReplies,
                   output.progress("importing " + name));
-      cleanup.after(imported.fileSystem());
+      new RestoreCleanup(connection, session.console()).after(imported.fileSystem());
       BackupView point = BackupView.of(imported.backup());
       return output.show(
           format,

@@ -4,7 +4,6 @@ import io.kurve.backup.AbandonedRestores;
 import io.kurve.cli.output.Console;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.SharedFileSystem;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
 
@@ -12,11 +11,6 @@ import java.util.function.Function;
  * Lets each restore and import remove what abandoned ones have left. A failure is only a warning.
  */
 record RestoreCleanup(FileSystemConnection connection, Console console) {
-  /** Frees space for the restore of this name. */
-  void before(String name) {
-    report("volume", restores -> restores.deleteExpired(Instant.now(), name));
-  }
-
   void after(SharedFileSystem restored) {
     report("volume", restores -> restores.deleteSuperseded(restored.name()));
     restored
