@@ -339,7 +339,7 @@ spec:
                 type: "string"
               warning:
                 description: "The damaged or unreadable backups that the search has\
-                  \ passed over."
+                  \ passed over, or why a standby's last search has failed."
                 type: "string"
             type: "object"
         type: "object"

@@ -180,7 +180,8 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
       List<Condition> conditions,
       @JsonPropertyDescription("The claims of source.namespaces.")
           @Nullable List<ClaimEntry> claims,
-      @JsonPropertyDescription("The damaged or unreadable backups that the search has passed over.")
+      @JsonPropertyDescription(
+              "The damaged or unreadable backups that the search has passed over, or why a standby's last search has failed.")
           @Nullable String warning,
       @JsonPropertyDescription("When the standby stopped following its backups.")
           @Nullable String promotionStarted) {}

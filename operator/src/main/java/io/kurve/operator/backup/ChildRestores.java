@@ -63,6 +63,18 @@ final class ChildRestores {
             .isPresent();
   }
 
+  /** Describes the first of these claims whose name another claim has taken. */
+  Optional<String> foreignClaim(List<PlannedClaim> claims) {
+    return claims.stream()
+        .flatMap(claim -> targetOf(claim).stream())
+        .filter(target ->
+            target.findClaim(context.client()).filter(found -> !target.owns(found)).isPresent())
+        .findFirst()
+        .map(target ->
+            "claim %s exists, and is never overwritten, so its group cannot be promoted — stop its application, and delete the claim"
+                .formatted(target.title()));
+  }
+
   /** By whatever means. */
   boolean isBound(PlannedClaim claim) {
     PersistentVolumeClaim found =

@@ -12,11 +12,12 @@ import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The Job that finds the claims of a restore's namespaces. A standby repeats it every minute. */
+/** The Job that finds the claims of a restore's namespaces. A standby repeats it twice a minute. */
 record ClaimSearch(
     OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs) {
   /** The status holds each backup's record up to twice, and an object may have about 1.5 MiB. */
@@ -24,6 +25,8 @@ record ClaimSearch(
 
   /** A search that hangs, as on a dead share, must end so that the next one can start. */
   private static final Duration MAX_DURATION = Duration.ofMinutes(15);
+
+  private static final Duration MAX_START_TIME = Duration.ofMinutes(1);
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -68,9 +71,12 @@ record ClaimSearch(
       cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
     }
     if (job.filter(Jobs::hasEnded).isEmpty()) {
+      Instant overdue = context.clock().instant().minus(MAX_START_TIME);
       return new NoListing(
-          Outcome.restoring(
-              "looking for backups" + job.flatMap(jobs::delay).map("; "::concat).orElse("")));
+          job.filter(running -> Jobs.created(running).isBefore(overdue))
+              .flatMap(jobs::delay)
+              .map(cause -> Outcome.waiting("the search for backups has not started: " + cause))
+              .orElse(Outcome.restoring("looking for backups")));
     }
     Result result =
         Jobs.hasSucceeded(job.get())

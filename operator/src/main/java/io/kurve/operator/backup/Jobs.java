@@ -30,6 +30,7 @@ final class Jobs {
   private static final int EXIT_BY_SIGNAL = 129;
   private static final int PROGRESS_LINES = 5;
   private static final int MAX_OUTPUT_LINES = 1000;
+  private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(30);
 
   /** As every release prints it. Tenants see the figures, and nothing else of the log. */
   private static final Pattern PROGRESS =
@@ -127,7 +128,7 @@ final class Jobs {
 
   /** Whether a repeated Job has ended, and its next run is due. */
   static boolean isSpent(Job job, Instant now) {
-    return hasEnded(job) && !created(job).plus(Duration.ofMinutes(1)).isAfter(now);
+    return hasEnded(job) && !created(job).plus(REPEAT_INTERVAL).isAfter(now);
   }
 
   private static Optional<String> printed(List<ContainerStatus> containers) {

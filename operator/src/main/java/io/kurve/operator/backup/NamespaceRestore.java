@@ -150,6 +150,7 @@ final class NamespaceRestore {
                         + (warnings.size() > 1
                             ? "; `kurve backup claims` lists " + (warnings.size() - 1) + " more"
                             : ""));
+        List<String> refusals = plan.accept(found, now);
         yield found.isEmpty()
             ? Optional.of(
                 Outcome.failed(
@@ -157,17 +158,20 @@ final class NamespaceRestore {
                         .formatted(
                             restore.getSpec().objectStore(),
                             restore.getSpec().source().namespaces())))
-            : plan.accept(found, now).stream().findFirst().map(Outcome::waiting);
+            : refusals.stream().findFirst().map(Outcome::waiting);
       }
     };
   }
 
   private Optional<Outcome> follow(ClusterAccess cluster, StandbyVolumes volumes) {
     // A deleted child takes its volume with it, and the claim starts afresh.
-    plan.claims
+    if (plan.claims
         .values()
         .removeIf(claim ->
-            claim.wanted.or(() -> claim.applied).isPresent() && children.of(claim).isEmpty());
+            claim.wanted.or(() -> claim.applied).isPresent() && children.of(claim).isEmpty())) {
+      // Before the new child exists, which a stored entry would credit with the old one's data.
+      show(Outcome.restoring("a claim's restore was deleted, so the claim starts afresh"));
+    }
     volumes.readPoints(plan.claims.values());
     plan.recordApplied(volumes::hasPoint);
     KurveRestore.Promote request = restore.getSpec().promote();
@@ -176,9 +180,14 @@ final class NamespaceRestore {
     boolean promotesNow = request == KurveRestore.Promote.Now && hasData;
     Optional<Outcome> obstacle =
         promotesNow ? Optional.empty() : search(cluster).map(Outcome::withoutFailure);
+    // The obstacle stays visible while the next search runs.
+    obstacle
+        .filter(one -> one.phase() == Phase.Waiting)
+        .ifPresent(one -> warning = Optional.of(one.finding().message()));
     if (promotesNow || (request != null && hasData && plan.hasAppliedAllFound())) {
       plan.beginPromotion();
       promotionStarted = Optional.of(now.toString());
+      warning = Optional.empty();
     }
     return obstacle.filter(
         one -> one.phase() != Phase.Restoring || request != null || plan.claims.isEmpty());
@@ -228,7 +237,8 @@ final class NamespaceRestore {
         claims.stream()
             .filter(claim -> claim.phase == Phase.Waiting || claim.phase == Phase.Failed)
             .findFirst()
-            .map(this::problemOf);
+            .map(this::problemOf)
+            .or(() -> follows ? children.foreignClaim(claims) : Optional.empty());
     if (problem.isPresent()) {
       return Outcome.waiting(text + "; " + problem.get());
     }

@@ -22,7 +22,7 @@ final class PlannedClaim {
   /** Present from the promotion on, when the volume must outlive its child. */
   Optional<String> volume = Optional.empty();
 
-  /** The restore owns all claims of the group, or the group's volumes are promoted. */
+  /** No other claim has the name of a member. A standby's block volumes are also promoted. */
   boolean bindable;
 
   PlannedClaim(String namespace, String name, String found) {
@@ -59,6 +59,22 @@ final class PlannedClaim {
     return namespace + "/" + name;
   }
 
+  boolean is(ClaimSearch.Found listed) {
+    return namespace.equals(listed.namespace()) && name.equals(listed.name());
+  }
+
+  /** The claim has left its group. Its data stays. */
+  void skip() {
+    wanted = Optional.empty();
+    phase = Phase.Skipped;
+  }
+
+  boolean wantsNewerThan(PlannedClaim other) {
+    return namespace.equals(other.namespace)
+        && wanted.isPresent()
+        && other.wanted.filter(known -> known.time().isBefore(wanted.get().time())).isPresent();
+  }
+
   boolean isBehind() {
     return wanted.isPresent() && !wanted.equals(applied);
   }
@@ -83,11 +99,9 @@ final class PlannedClaim {
     if (!isPromoting || isBehind()) {
       return new RestoreTask.Follow(backup, applied.isEmpty());
     }
-    if (backup.kind().isShared()) {
-      return new RestoreTask.Copy(backup);
+    if (!bindable) {
+      return new RestoreTask.Hold("claim " + title() + " is being promoted");
     }
-    return bindable
-        ? new RestoreTask.Bind(backup)
-        : new RestoreTask.Hold("claim " + title() + " is being promoted");
+    return backup.kind().isShared() ? new RestoreTask.Copy(backup) : new RestoreTask.Bind(backup);
   }
 }

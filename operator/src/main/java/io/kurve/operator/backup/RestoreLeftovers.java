@@ -80,10 +80,9 @@ record RestoreLeftovers(OperatorContext context, Clusters clusters, Jobs jobStat
     KubernetesClient client = context.client();
     RestoreTarget own = RestoreTarget.of(restore, context.namespace());
     own.findClaim(client)
-        .filter(
-            claim -> !claim.isMarkedForDeletion() && "Pending".equals(claim.getStatus().getPhase()))
+        .filter(RestoreTarget::awaitsRestore)
         .map(claim -> claim.getSpec().getVolumeName())
-        .filter(name -> RestoreTarget.isVolumeName(name) && !isActive.test(name))
+        .filter(name -> !isActive.test(name))
         .map(name -> new RestoreTarget(name, own.namespace(), own.claim(), true))
         .filter(left ->
             left.jobsIn(cluster).isEmpty() && !hasData(left, cluster) && !hasData(own, cluster))

@@ -62,18 +62,33 @@ final class RestorePlan {
               .toList();
       refusals.addAll(own);
       if (own.isEmpty() && !isBeingApplied(formerMembers(group.keySet()))) {
-        // The others have left the group. Their data stays.
+        // The others have left the group.
         formerMembers(group.keySet()).stream()
             .filter(claim -> !group.containsKey(claim))
-            .forEach(claim -> {
-              claim.wanted = Optional.empty();
-              claim.phase = Phase.Skipped;
-            });
+            .forEach(PlannedClaim::skip);
         group.forEach((claim, backup) -> claim.wanted = Optional.of(backup));
       }
       group.forEach((claim, backup) -> hasAllFound &= claim.wanted.equals(Optional.of(backup)));
     }
+    if (hasAllFound) {
+      found.stream().filter(ClaimSearch.Found::isSkipped).forEach(this::skipIfReplaced);
+    }
+    // Such a claim has neither data nor a KurveRestore that a user could delete.
+    claims
+        .values()
+        .removeIf(claim ->
+            claim.phase == Phase.Failed
+                && claim.wanted.or(() -> claim.applied).isEmpty()
+                && found.stream().noneMatch(claim::is));
     return refusals;
+  }
+
+  /** Also covers a newer group that shares no member with the claim's last one. */
+  private void skipIfReplaced(ClaimSearch.Found skipped) {
+    claims.values().stream()
+        .filter(claim -> claim.is(skipped) && claim.wanted.isPresent())
+        .filter(claim -> claims.values().stream().anyMatch(other -> other.wantsNewerThan(claim)))
+        .forEach(PlannedClaim::skip);
   }
 
   private static Optional<String> refusal(PlannedClaim claim, FoundBackup next) {
@@ -130,7 +145,10 @@ final class RestorePlan {
    */
   void beginPromotion() {
     List<PlannedClaim> ready =
-        completeGroups(claim -> claim.applied).stream().flatMap(List::stream).toList();
+        completeGroups(claim -> claim.applied).stream()
+            .filter(group -> group.stream().anyMatch(claim -> claim.phase != Phase.Skipped))
+            .flatMap(List::stream)
+            .toList();
     List<PlannedClaim> copying =
         completeGroups(claim -> claim.wanted).stream()
             .filter(group -> Collections.disjoint(group, ready))

@@ -1,25 +1,52 @@
 package io.kurve.operator.backup;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Limits the Jobs of restores, so that no namespace can occupy them all (rule S10).
+ * Limits the Jobs of restores, so that no namespace can occupy them all (rule S10). The Jobs that
+ * update a standby have slots of their own, or copies that take hours would hold them up.
  *
  * @param running the target namespace of each Job that has not ended
  */
 record RestoreSlots(List<String> running) {
   private static final int MAX_JOBS = 4;
   private static final int MAX_JOBS_PER_NAMESPACE = MAX_JOBS - 1;
+  private static final int MAX_UPDATES = 6;
+  private static final String UPDATE = "kurve.io/standby-update";
 
   static RestoreSlots read(OperatorContext context) {
     return new RestoreSlots(
-        RestoreTarget.jobs(context).stream()
-            .filter(job -> !Jobs.hasEnded(job))
+        unfinished(context)
+            .filter(job -> !isUpdate(job))
             .map(job -> RestoreTarget.of(job).namespace())
             .toList());
+  }
+
+  static ObjectNode markUpdate(ObjectNode job) {
+    job.withObject("/metadata/labels").put(UPDATE, "true");
+    return job;
+  }
+
+  /** Empty if another update of a standby may start. */
+  static Optional<String> updateObstacle(OperatorContext context) {
+    return unfinished(context).filter(RestoreSlots::isUpdate).count() >= MAX_UPDATES
+        ? Optional.of("waiting for one of " + MAX_UPDATES + " other updates of a standby to end")
+        : Optional.empty();
+  }
+
+  private static Stream<Job> unfinished(OperatorContext context) {
+    return RestoreTarget.jobs(context).stream().filter(job -> !Jobs.hasEnded(job));
+  }
+
+  private static boolean isUpdate(Job job) {
+    return !Owned.label(job, UPDATE).isEmpty();
   }
 
   int usedBy(String namespace) {

@@ -29,6 +29,7 @@ import io.kurve.operator.reconcile.OperatorContext;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -140,11 +141,13 @@ final class RestoreStep {
         case RestoreTask.CreateClaim(FoundBackup backup) ->
             prepare(
                 backup,
+                this::requireClaim,
                 (_, _) ->
                     Outcome.restoring(
                         "waiting until the restore has created all claims of the group"));
         case RestoreTask.Follow(FoundBackup backup, boolean isFirstCopy) ->
-            prepare(backup, (command, _) -> follow(backup, command, isFirstCopy)).withoutFailure();
+            prepare(backup, this::offerClaim, (command, _) -> follow(backup, command, isFirstCopy))
+                .withoutFailure();
         case RestoreTask.Bind(FoundBackup backup) -> bindPromoted(backup).withoutFailure();
         case RestoreTask.Hold(String cause) -> Outcome.standby(cause);
       };
@@ -185,6 +188,7 @@ final class RestoreStep {
   private Outcome startCopy(FoundBackup backup) {
     return prepare(
         backup,
+        this::requireClaim,
         (command, data) -> {
           ObjectNode job = withBackup(cluster.jobs().resumable(command), target.volume(), backup);
           data.ifPresent(
@@ -198,7 +202,10 @@ final class RestoreStep {
    *
    * @param next gets the command that restores the backup, and the bucket of a file system's data
    */
-  private Outcome prepare(FoundBackup backup, BiFunction<Command, Optional<Bucket>, Outcome> next) {
+  private Outcome prepare(
+      FoundBackup backup,
+      Consumer<RestoredClaim> createClaim,
+      BiFunction<Command, Optional<Bucket>, Outcome> next) {
     chosen = Optional.of(backup);
     // First, because the user may be told below to delete the live claim.
     Optional<String> obstacle =
@@ -233,8 +240,18 @@ final class RestoreStep {
     if (wanted.earlyReplies()) {
       command = command.with("--early-replies");
     }
-    var _ = requireClaim(wanted);
+    createClaim.accept(wanted);
     return next.apply(command, data);
+  }
+
+  /**
+   * A standby keeps following beside another claim of its name, which only holds up the promotion.
+   * It waits for an earlier restore's claim, because it can take that over only without data.
+   */
+  private void offerClaim(RestoredClaim wanted) {
+    if (target.findClaim(client).map(RestoreTarget::awaitsRestore).orElse(true)) {
+      var _ = requireClaim(wanted);
+    }
   }
 
   private PersistentVolumeClaim requireClaim(RestoredClaim wanted) {
@@ -309,8 +326,11 @@ final class RestoreStep {
       number = Long.parseLong(Owned.name(last).substring(target.volume().length() + 1));
     }
     String name = "%s-%08d".formatted(target.volume(), number + 1);
-    return start(
-        withBackup(cluster.jobs().job(command.with("--standby")), name, backup), copying(backup));
+    ObjectNode job = withBackup(cluster.jobs().job(command.with("--standby")), name, backup);
+    return isFirstCopy
+        ? start(job, copying(backup))
+        : start(
+            RestoreSlots.markUpdate(job), copying(backup), RestoreSlots.updateObstacle(context));
   }
 
   private Outcome bindPromoted(FoundBackup backup) {
@@ -407,7 +427,10 @@ final class RestoreStep {
   }
 
   private Outcome start(ObjectNode job, String activity) {
-    Optional<String> wait = RestoreSlots.read(context).obstacle(target.namespace());
+    return start(job, activity, RestoreSlots.read(context).obstacle(target.namespace()));
+  }
+
+  private Outcome start(ObjectNode job, String activity, Optional<String> wait) {
     if (wait.isPresent()) {
       return Outcome.restoring(wait.get());
     }

@@ -61,6 +61,13 @@ record RestoreTarget(String volume, String namespace, String claim, boolean keep
     return name.matches("restore-[0-9a-f]{32}");
   }
 
+  /** Whether a restore has created the claim, and has not bound it. */
+  static boolean awaitsRestore(PersistentVolumeClaim claim) {
+    return !claim.isMarkedForDeletion()
+        && "Pending".equals(claim.getStatus().getPhase())
+        && isVolumeName(Objects.requireNonNullElse(claim.getSpec().getVolumeName(), ""));
+  }
+
   /** Reads what {@link #mark} has written. */
   static RestoreTarget of(Job job) {
     Map<String, String> annotations = job.getMetadata().getAnnotations();

@@ -69,11 +69,18 @@ final class StandbyVolumes {
    * slot.
    */
   Optional<String> promote(KurveRestore restore, List<PlannedClaim> group, Jobs jobs, Instant now) {
-    List<PlannedClaim> blocks =
-        group.stream()
-            .filter(claim -> !claim.bindable && !claim.wanted.orElseThrow().kind().isShared())
-            .toList();
-    if (blocks.isEmpty() || group.stream().anyMatch(PlannedClaim::isBehind)) {
+    List<PlannedClaim> waiting = group.stream().filter(claim -> !claim.bindable).toList();
+    if (group.stream().anyMatch(PlannedClaim::isBehind)) {
+      return Optional.empty();
+    }
+    // A pod would start on this group's data and that claim's together (rule R9).
+    Optional<String> foreign = children.foreignClaim(waiting);
+    if (foreign.isPresent()) {
+      return foreign;
+    }
+    waiting.forEach(claim -> claim.bindable = claim.wanted.orElseThrow().kind().isShared());
+    List<PlannedClaim> blocks = waiting.stream().filter(claim -> !claim.bindable).toList();
+    if (blocks.isEmpty()) {
       return Optional.empty();
     }
     FoundBackup first = blocks.getFirst().wanted.orElseThrow();

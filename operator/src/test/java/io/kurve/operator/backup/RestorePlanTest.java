@@ -123,6 +123,35 @@ final class RestorePlanTest {
     assertThat(claim("data").task(true, true)).isInstanceOf(RestoreTask.Bind.class);
   }
 
+  private static ClaimSearch.Found without(String name, String state) {
+    return new ClaimSearch.Found("shop", name, state, false, null);
+  }
+
+  @Test
+  void aClaimWithoutABackupLeavesThePlanWithItsListing() {
+    apply(1, "data");
+    plan.accept(List.of(without("new", "incomplete")), Instant.EPOCH);
+    assertThat(claim("new").phase).isEqualTo(Phase.Failed);
+
+    find(2);
+
+    assertThat(plan.claims).containsOnlyKeys("shop/data");
+  }
+
+  @Test
+  void aClaimIsSkippedOnlyForANewerGroupEvenIfThatHasOtherMembers() {
+    apply(2, "old");
+    plan.accept(List.of(without("old", "skipped")), Instant.EPOCH);
+    assertThat(wanted()).containsExactly("old@2");
+
+    apply(3, "new");
+    plan.accept(List.of(without("old", "skipped")), Instant.EPOCH);
+    plan.beginPromotion();
+
+    assertThat(wanted()).containsExactly("new@3");
+    assertThat(claim("old").phase).isEqualTo(Phase.Skipped);
+  }
+
   @Test
   void aFirstCopyContinuesDuringAPromotion() {
     apply(1, "small");

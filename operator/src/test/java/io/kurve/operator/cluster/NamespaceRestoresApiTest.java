@@ -3,6 +3,7 @@ package io.kurve.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.core.metadata.StandbyPoint;
@@ -62,6 +63,12 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     passes();
   }
 
+  private String readyMessage(Phase expected) {
+    KurveRestore.Status status = restore(world.name).getStatus();
+    assertThat(status.phase()).as(status.toString()).isEqualTo(expected);
+    return status.conditions().getLast().message();
+  }
+
   private boolean hasVolume() {
     return world
             .admin
@@ -81,8 +88,7 @@ class NamespaceRestoresApiTest extends RestoreFixture {
 
     fail(copyOf("data@1"), "kurve: the bucket is down");
     findGroup(2);
-    assertThat(restore(world.name).getStatus().conditions().getLast().message())
-        .contains("has failed", "the bucket is down");
+    assertThat(readyMessage(Phase.Waiting)).contains("has failed", "the bucket is down");
     world.admin.resources(KurveRestore.class).inNamespace(world.name).list().getItems().stream()
         .filter(child -> child.getStatus().phase() == Phase.Failed)
         .forEach(child -> world.admin.resource(child).delete());
@@ -138,11 +144,67 @@ class NamespaceRestoresApiTest extends RestoreFixture {
         .hasMessageContaining("can't be changed");
   }
 
-  @Test
-  void r1NoMemberIsRestoredBesideAClaimOfAnotherInstant() {
+  private void createForeignClaim() {
     world.create(
         "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: wal, namespace: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}"
             .formatted(tenant));
+  }
+
+  @Test
+  void r9AStandbyFollowsBesideAForeignClaimButIsPromotedOnlyWithoutIt() {
+    createForeignClaim();
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    for (int run = 1; run <= 2; run++) {
+      findGroup(run);
+      apply("data", run);
+      apply("wal", run);
+    }
+    assertThat(readyMessage(Phase.Waiting))
+        .contains("2 of 2 claims are ready", tenant + "/wal exists");
+    assertThat(copyOf("wal@2").getMetadata().getLabels()).containsKey("kurve.io/standby-update");
+
+    patch(restore(world.name), "{'spec':{'promote':'Now'}}");
+    passes();
+    assertThat(readyMessage(Phase.Waiting)).contains("cannot be promoted");
+    assertThat(jobs()).noneMatch(job -> arguments(job).contains("promote"));
+
+    var foreign = world.admin.persistentVolumeClaims().inNamespace(tenant).withName("wal");
+    patch(foreign.get(), "{'metadata':{'finalizers':null}}");
+    foreign.delete();
+    passes();
+    assertThat(arguments(job("promote"))).contains("--as-of=" + time(2));
+  }
+
+  @Test
+  void aFailedSearchStaysInTheStatusUntilOneSucceeds() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    findGroup(1);
+    apply("data", 1);
+    apply("wal", 1);
+
+    world
+        .admin
+        .resource(job("claims"))
+        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
+        .delete();
+    passes();
+    fail(job("claims"), "kurve: the bucket is down");
+    passes();
+    world
+        .admin
+        .resource(job("claims"))
+        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
+        .delete();
+    passes();
+    assertThat(readyMessage(Phase.Standby)).contains("the bucket is down");
+
+    findGroup(1);
+    assertThat(readyMessage(Phase.Standby)).doesNotContain("the bucket is down");
+  }
+
+  @Test
+  void r1NoMemberIsRestoredBesideAClaimOfAnotherInstant() {
+    createForeignClaim();
     create(world.name, "source: {namespaces: ['*']}");
 
     findGroup(1);
