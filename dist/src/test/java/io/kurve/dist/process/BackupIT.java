@@ -412,6 +412,29 @@ class BackupIT {
   }
 
   @Test
+  void aBackupInTheBucketIsABlockDeviceUntilSigterm() throws Exception {
+    write(5 * MIB, 9 * MIB);
+    playground.json("snapshot", "create", "demo@raw");
+    run("backup", "create", "demo@raw", key).ok();
+    List<String> objects = keys("");
+
+    Shell.Running mount = launch("backup", "mount", "demo@raw", key);
+    try {
+      Deadline.await(
+          "the device exists",
+          () -> !mount.process().isAlive() || Files.readString(mount.out()).endsWith("\n"));
+      String device = Files.readString(mount.out()).strip().replace("device ", "");
+      assertThat(device).as(Files.readString(mount.err())).startsWith("/dev/loop");
+      Shell.run("cmp", Files.write(folder.resolve("expected"), content).toString(), device).ok();
+    } finally {
+      mount.process().destroy();
+    }
+
+    Shell.await(mount).ok();
+    assertThat(keys("")).isEqualTo(objects);
+  }
+
+  @Test
   void aRestoreCompletesWhileItsBackupIsPruned() throws Exception {
     backUpTwice();
     String direct = url;

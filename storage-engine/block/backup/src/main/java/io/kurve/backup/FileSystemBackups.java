@@ -130,10 +130,15 @@ public final class FileSystemBackups implements StoredBackups {
 
                 AbandonedRestores.mark(buckets.repository(wanted.bucket().get()), prefix);
                 Slices objects = buckets.slicesIn(wanted.bucket().get(), prefix);
-                if (wanted.masterKey().isPresent()) {
-                  staged.read(restoredMetadata, objects::useKeyOf);
-                }
-                SliceWriter.restore(part, objects);
+                // The open volume shows the MDS that the restore is not abandoned.
+                staged.read(
+                    restoredMetadata,
+                    opened -> {
+                      if (wanted.masterKey().isPresent()) {
+                        objects.useKeyOf(opened);
+                      }
+                      SliceWriter.restore(part, objects);
+                    });
                 return Optional.empty();
               },
               prefix ->

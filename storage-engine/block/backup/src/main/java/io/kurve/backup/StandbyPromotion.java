@@ -97,9 +97,7 @@ public final class StandbyPromotion {
               .formatted(standbyName, name),
           "delete that volume first");
     }
-    if (standby.isEmpty()
-        && name.startsWith(StandbyPoint.VOLUME_PREFIX)
-        && name.matches(".*-[0-9a-f]{12}")) {
+    if (standby.isEmpty() && RestoreVolumeNames.isStandby(name)) {
       // Taking it for a promoted volume would delete its points.
       named = Optional.empty();
     }

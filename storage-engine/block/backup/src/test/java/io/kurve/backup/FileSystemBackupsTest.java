@@ -97,6 +97,9 @@ final class FileSystemBackupsTest {
 
     @Override
     public CompletionStage<Void> put(Slice slice, ByteBuffer content) {
+      assertThat(target.cluster.volumeNames())
+          .as("an open volume, without which the MDS would let the restore expire")
+          .anyMatch(name -> target.cluster.active(name).filter(one -> one.attached).isPresent());
       if (slice.id() == failingId) {
         return CompletableFuture.failedStage(new KurveException(ErrorCode.UNAVAILABLE, "down", ""));
       }

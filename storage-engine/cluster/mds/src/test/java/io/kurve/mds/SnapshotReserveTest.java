@@ -9,6 +9,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FailureDomain;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
@@ -98,8 +99,8 @@ class SnapshotReserveTest {
   @ParameterizedTest
   @ValueSource(ints = {20, 100})
   void onlyThePromotionOfAStandbyNeedsNoReserve(int percent) {
-    Volume standby = user.volume("standby-db", GIB, "x", 0);
-    Volume other = user.volume("other", 6 * GIB, "x", 0);
+    Volume standby = user.volume(RestoreVolumeNames.standby("db"), GIB, "x", 0);
+    Volume other = user.volume("standby-db", 6 * GIB, "x", 0);
     setReserve(percent);
     reportExtents(504 - 448 - 13);
 

@@ -60,6 +60,11 @@ public final class RestoreVolumeNames {
             || partial(form.group("wanted")).equals(volume));
   }
 
+  public static boolean isStandby(String volume) {
+    return volume.startsWith(StandbyPoint.VOLUME_PREFIX)
+        && isPartial(PREFIX + volume.substring(StandbyPoint.VOLUME_PREFIX.length()));
+  }
+
   /** Does not include standbys. */
   public static boolean isUnfinished(String volume) {
     return isPartial(volume) || STAGED.matcher(volume).matches();

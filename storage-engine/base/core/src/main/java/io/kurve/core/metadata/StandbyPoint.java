@@ -113,7 +113,7 @@ public record StandbyPoint(
 
   /** Nothing writes to the volume while such a snapshot exists, so it needs no reserve. */
   public static boolean isOfPromotion(String volumeName, String snapshotName) {
-    return volumeName.startsWith(VOLUME_PREFIX) && snapshotName.matches(PROMOTION + "\\d+");
+    return RestoreVolumeNames.isStandby(volumeName) && snapshotName.matches(PROMOTION + "\\d+");
   }
 
   private static Optional<StandbyPoint> of(Snapshot snapshot) {

@@ -70,12 +70,18 @@ final class BackupAbandonCommand implements Callable<Integer> {
                       prefixes.stream().map("prefix "::concat))
                   .map(object -> object + " is deleted\n")
                   .reduce(String::concat)
-                  .orElse(
-                      "no unfinished restore of "
-                          + name
-                          + " was found"
-                          + (standby ? "" : "; a standby needs --standby")));
+                  .orElseGet(this::nothingFound));
       return 0;
     }
+  }
+
+  private String nothingFound() {
+    if (url != null) {
+      return "no unfinished restore has left anything; a complete one goes with its file system";
+    }
+    return "no unfinished restore of "
+        + name
+        + " was found"
+        + (standby ? "" : "; a standby needs --standby");
   }
 }

@@ -44,7 +44,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "N",
       description =
-          "the number of applied backups that the standby keeps as snapshots; the members of a group need at least 2 (default: all)")
+          "the number of applied backups that the standby keeps as snapshots; the members of a group need at least 2 (default: all, and at 255 the command fails)")
   @Nullable Integer keep;
 
   @Mixin PoolOption pool = new PoolOption();
