@@ -176,18 +176,17 @@ final class NamespaceRestore {
     plan.recordApplied(volumes::hasPoint);
     KurveRestore.Promote request = restore.getSpec().promote();
     // Until a group is applied, the standby must be able to move on to a newer one.
-    boolean hasData = !plan.completeGroups(claim -> claim.applied).isEmpty();
+    boolean hasData = !plan.promotable().isEmpty();
     boolean promotesNow = request == KurveRestore.Promote.Now && hasData;
     Optional<Outcome> obstacle =
         promotesNow ? Optional.empty() : search(cluster).map(Outcome::withoutFailure);
     // The obstacle stays visible while the next search runs.
     obstacle
         .filter(one -> one.phase() == Phase.Waiting)
-        .ifPresent(one -> warning = Optional.of(one.finding().message()));
+        .ifPresent(one -> warning = Optional.of("last search: " + one.finding().message()));
     if (promotesNow || (request != null && hasData && plan.hasAppliedAllFound())) {
       plan.beginPromotion();
       promotionStarted = Optional.of(now.toString());
-      warning = Optional.empty();
     }
     return obstacle.filter(
         one -> one.phase() != Phase.Restoring || request != null || plan.claims.isEmpty());
@@ -251,6 +250,10 @@ final class NamespaceRestore {
   }
 
   private String problemOf(PlannedClaim claim) {
+    if (isStandby && promotionStarted.isEmpty() && claim.wanted.isEmpty()) {
+      return "claim %s has no complete backup or group yet — if this lasts, check the source's schedule"
+          .formatted(claim.title());
+    }
     return children
         .of(claim)
         .filter(_ -> claim.wanted.isPresent())

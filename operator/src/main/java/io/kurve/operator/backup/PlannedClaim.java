@@ -69,10 +69,10 @@ final class PlannedClaim {
     phase = Phase.Skipped;
   }
 
-  boolean wantsNewerThan(PlannedClaim other) {
+  boolean hasAppliedNewerThan(PlannedClaim other) {
     return namespace.equals(other.namespace)
-        && wanted.isPresent()
-        && other.wanted.filter(known -> known.time().isBefore(wanted.get().time())).isPresent();
+        && applied.isPresent()
+        && other.wanted.filter(known -> known.time().isBefore(applied.get().time())).isPresent();
   }
 
   boolean isBehind() {
@@ -100,7 +100,7 @@ final class PlannedClaim {
       return new RestoreTask.Follow(backup, applied.isEmpty());
     }
     if (!bindable) {
-      return new RestoreTask.Hold("claim " + title() + " is being promoted");
+      return new RestoreTask.AwaitPromotion(backup);
     }
     return backup.kind().isShared() ? new RestoreTask.Copy(backup) : new RestoreTask.Bind(backup);
   }

@@ -87,7 +87,8 @@ final class RestorePlan {
   private void skipIfReplaced(ClaimSearch.Found skipped) {
     claims.values().stream()
         .filter(claim -> claim.is(skipped) && claim.wanted.isPresent())
-        .filter(claim -> claims.values().stream().anyMatch(other -> other.wantsNewerThan(claim)))
+        .filter(
+            claim -> claims.values().stream().anyMatch(other -> other.hasAppliedNewerThan(claim)))
         .forEach(PlannedClaim::skip);
   }
 
@@ -144,11 +145,7 @@ final class RestorePlan {
    * copy.
    */
   void beginPromotion() {
-    List<PlannedClaim> ready =
-        completeGroups(claim -> claim.applied).stream()
-            .filter(group -> group.stream().anyMatch(claim -> claim.phase != Phase.Skipped))
-            .flatMap(List::stream)
-            .toList();
+    List<PlannedClaim> ready = promotable();
     List<PlannedClaim> copying =
         completeGroups(claim -> claim.wanted).stream()
             .filter(group -> Collections.disjoint(group, ready))
@@ -162,6 +159,14 @@ final class RestorePlan {
         claim.phase = Phase.Failed;
       }
     }
+  }
+
+  /** The members of the completely applied groups that no newer group has replaced. */
+  List<PlannedClaim> promotable() {
+    return completeGroups(claim -> claim.applied).stream()
+        .filter(group -> group.stream().anyMatch(claim -> claim.phase != Phase.Skipped))
+        .flatMap(List::stream)
+        .toList();
   }
 
   List<List<PlannedClaim>> completeGroups(Function<PlannedClaim, Optional<FoundBackup>> backup) {

@@ -146,8 +146,11 @@ final class RestoreStep {
                     Outcome.restoring(
                         "waiting until the restore has created all claims of the group"));
         case RestoreTask.Follow(FoundBackup backup, boolean isFirstCopy) ->
-            prepare(backup, this::offerClaim, (command, _) -> follow(backup, command, isFirstCopy))
-                .withoutFailure();
+            apply(backup, isFirstCopy);
+        case RestoreTask.AwaitPromotion(FoundBackup backup) -> {
+          offerClaim(new RestoredClaim(client, restore, target, backup));
+          yield Outcome.standby("claim " + target.title() + " is being promoted");
+        }
         case RestoreTask.Bind(FoundBackup backup) -> bindPromoted(backup).withoutFailure();
         case RestoreTask.Hold(String cause) -> Outcome.standby(cause);
       };
@@ -290,6 +293,16 @@ final class RestoreStep {
     return client
         .getKubernetesSerialization()
         .unmarshal(job.getMetadata().getAnnotations().get(BACKUP), FoundBackup.class);
+  }
+
+  /** The status names a backup only once the standby has its data. */
+  private Outcome apply(FoundBackup backup, boolean isFirstCopy) {
+    Outcome outcome =
+        Outcome.of(() ->
+            prepare(
+                backup, this::offerClaim, (command, _) -> follow(backup, command, isFirstCopy)));
+    chosen = chosen.filter(_ -> outcome.phase() == Phase.Standby);
+    return outcome.withoutFailure();
   }
 
   /** Runs numbered Jobs, one at a time. The last Job stays, as the record of what to clean up. */

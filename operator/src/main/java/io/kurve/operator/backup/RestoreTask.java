@@ -15,6 +15,9 @@ sealed interface RestoreTask {
   /** Apply the backup to the standby volume. */
   record Follow(FoundBackup backup, boolean isFirstCopy) implements RestoreTask {}
 
+  /** Keep the claim's name taken until the group is promoted. */
+  record AwaitPromotion(FoundBackup backup) implements RestoreTask {}
+
   /** Bind the claim to the promoted volume. */
   record Bind(FoundBackup backup) implements RestoreTask {}
 

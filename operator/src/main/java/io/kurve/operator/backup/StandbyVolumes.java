@@ -73,10 +73,9 @@ final class StandbyVolumes {
     if (group.stream().anyMatch(PlannedClaim::isBehind)) {
       return Optional.empty();
     }
-    // A pod would start on this group's data and that claim's together (rule R9).
-    Optional<String> foreign = children.foreignClaim(waiting);
-    if (foreign.isPresent()) {
-      return foreign;
+    // Otherwise a pod could start on this group's data and another claim's together (rule R9).
+    if (!waiting.stream().allMatch(children::hasCreated)) {
+      return children.foreignClaim(waiting);
     }
     waiting.forEach(claim -> claim.bindable = claim.wanted.orElseThrow().kind().isShared());
     List<PlannedClaim> blocks = waiting.stream().filter(claim -> !claim.bindable).toList();

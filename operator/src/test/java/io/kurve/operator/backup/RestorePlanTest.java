@@ -118,7 +118,8 @@ final class RestorePlanTest {
     assertThat(wanted()).as("the promoted backups").containsExactly("data@2", "wal@2");
     assertThat(claim("left").phase).isEqualTo(Phase.Skipped);
     assertThat(plan.claims.values())
-        .allMatch(claim -> claim.task(true, true) instanceof RestoreTask.Hold);
+        .map(claim -> claim.task(true, true))
+        .hasOnlyElementsOfTypes(RestoreTask.Hold.class, RestoreTask.AwaitPromotion.class);
     claim("data").bindable = true;
     assertThat(claim("data").task(true, true)).isInstanceOf(RestoreTask.Bind.class);
   }
@@ -139,10 +140,11 @@ final class RestorePlanTest {
   }
 
   @Test
-  void aClaimIsSkippedOnlyForANewerGroupEvenIfThatHasOtherMembers() {
+  void aGroupWithOtherMembersReplacesAClaimOnceItIsApplied() {
     apply(2, "old");
+    find(3, "new");
     plan.accept(List.of(without("old", "skipped")), Instant.EPOCH);
-    assertThat(wanted()).containsExactly("old@2");
+    assertThat(wanted()).containsExactly("new@3", "old@2");
 
     apply(3, "new");
     plan.accept(List.of(without("old", "skipped")), Instant.EPOCH);

@@ -116,6 +116,10 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     apply("data", 3);
     assertThat(restore(world.name).getStatus().phase()).isEqualTo(Phase.Standby);
     assertThat(world.engine.snapshots).as("the applied group, and data's newest").hasSize(3);
+    assertThat(world.admin.resources(KurveRestore.class).inNamespace(world.name).list().getItems())
+        .as("the times of the parent, of wal and of data")
+        .map(one -> Instant.parse(one.getStatus().taken()))
+        .containsExactlyInAnyOrder(time(2), time(2), time(3));
 
     patch(restore(world.name), "{'spec':{'promote':'Newest'}}");
     passes();
@@ -172,6 +176,7 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     patch(foreign.get(), "{'metadata':{'finalizers':null}}");
     foreign.delete();
     passes();
+    assertThat(foreign.require().getSpec().getVolumeName()).startsWith("restore-");
     assertThat(arguments(job("promote"))).contains("--as-of=" + time(2));
   }
 
