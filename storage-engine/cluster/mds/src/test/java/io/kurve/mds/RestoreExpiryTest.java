@@ -73,6 +73,17 @@ class RestoreExpiryTest {
   }
 
   @Test
+  void r14ANewLeaderCountsTheWeekFromTheLastKilledAttempt() {
+    createByRestore(PARTIAL);
+    cluster.wallOffset = Duration.ofDays(6);
+    cluster.open(PARTIAL, "killed-host");
+    cluster.killMdsAndRestart();
+
+    assertThat(binnedOnDay(12)).isEmpty();
+    assertThat(binnedOnDay(14)).containsExactly(PARTIAL);
+  }
+
+  @Test
   void r14AVolumeFromAnOlderCopyOfTheMetadataMayBeCompleteAndStays() {
     createByRestore(PARTIAL);
     var older = cluster.exportMetadata();

@@ -4,6 +4,7 @@ import io.kurve.mds.filesystem.FileSystemSnapshotRecord.Pin;
 import io.kurve.mds.filesystem.FileSystemSnapshotRecord.State;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.RepeatedTask;
 import io.kurve.mds.snapshot.BackingSnapshots;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.BackingVolumes;
@@ -37,7 +38,7 @@ public final class SnapshotSweep {
   private final BackingSnapshots blocks;
   private final FileSystemViews views;
   private final BooleanSupplier metadataIsCurrent;
-  private boolean started;
+  private final RepeatedTask task;
 
   /**
    * @param metadataIsCurrent false while the metadata store may be an outdated copy, which does not
@@ -49,6 +50,7 @@ public final class SnapshotSweep {
       BackingSnapshots blocks,
       BooleanSupplier metadataIsCurrent) {
     this.context = context;
+    this.task = new RepeatedTask(context, INTERVAL, this::tick);
     this.table = context.table(FileSystemTable.class);
     this.catalog = new SnapshotCatalog(table, views, blocks);
     this.blocks = blocks;
@@ -58,25 +60,18 @@ public final class SnapshotSweep {
 
   /** Whenever the image has been read. */
   public void resume() {
-    if (!started) {
-      started = true;
-      tick();
-    }
+    task.start();
   }
 
-  private void tick() {
-    if (!context.gate().ended()) {
-      context.background(
-          sweep()
-              .whenComplete((_, failure) -> {
-                if (failure != null) {
-                  LOG.warn(
-                      "cleaning up snapshots of file systems is delayed: {}",
-                      LeaderContext.cause(failure).getMessage());
-                }
-                context.background(context.after(INTERVAL).thenRun(this::tick));
-              }));
-    }
+  private CompletionStage<Boolean> tick() {
+    return sweep()
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            LOG.warn(
+                "cleaning up snapshots of file systems is delayed: {}",
+                LeaderContext.cause(failure).getMessage());
+          }
+        });
   }
 
   private CompletionStage<Boolean> sweep() {

@@ -9,6 +9,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.RepeatedTask;
 import io.kurve.mds.space.SnapshotAdmission;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.CloneRecord;
@@ -48,7 +49,7 @@ public final class SnapshotService implements Snapshots {
   private final Flattens flattens;
   private final Diffs diffs;
   private final BackingSnapshots backing;
-  private boolean started;
+  private final RepeatedTask task;
 
   /** The services for volumes that snapshots build on. */
   public record VolumeServices(
@@ -64,6 +65,7 @@ public final class SnapshotService implements Snapshots {
       VolumeServices services,
       BooleanSupplier metadataIsCurrent) {
     this.context = context;
+    this.task = new RepeatedTask(context, SWEEP_INTERVAL, this::sweep);
     this.snapshotTable = context.table(SnapshotTable.class);
     this.purge = services.purge();
     this.metadataIsCurrent = metadataIsCurrent;
@@ -208,19 +210,7 @@ public final class SnapshotService implements Snapshots {
 
   /** Starts the background work. Called whenever the image has been read. */
   public void resume() {
-    if (!started) {
-      started = true;
-      tick();
-    }
-  }
-
-  private void tick() {
-    if (!context.gate().ended()) {
-      context.background(
-          sweep()
-              .whenComplete(
-                  (_, _) -> context.background(context.after(SWEEP_INTERVAL).thenRun(this::tick))));
-    }
+    task.start();
   }
 
   private <T> CompletionStage<T> sweepAfter(CompletionStage<T> operation) {

@@ -6,6 +6,7 @@ import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.RepeatedTask;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -31,10 +32,11 @@ public final class MasterKeyWatch {
   private final DataKeys dataKeys;
   private final KeyRotation rotation;
   private Map<MasterKeyName, KurveException> problems = Map.of();
-  private boolean started;
+  private final RepeatedTask task;
 
   public MasterKeyWatch(LeaderContext context, DataKeys dataKeys, KeyRotation rotation) {
     this.context = context;
+    this.task = new RepeatedTask(context, INTERVAL, () -> check(List.of()));
     this.volumeTable = context.table(VolumeTable.class);
     this.dataKeys = dataKeys;
     this.rotation = rotation;
@@ -98,10 +100,7 @@ public final class MasterKeyWatch {
   }
 
   public void resume() {
-    if (!started) {
-      started = true;
-      watch();
-    }
+    task.start();
   }
 
   /** Of the keys that volumes need, as the last check has found them. */
@@ -115,15 +114,6 @@ public final class MasterKeyWatch {
         .names()
         .thenCompose(this::check)
         .thenApply(checks -> checks.stream().map(Check::describe).toList());
-  }
-
-  private void watch() {
-    if (!context.gate().ended()) {
-      context.background(
-          check(List.of())
-              .whenComplete(
-                  (_, _) -> context.background(context.after(INTERVAL).thenRun(this::watch))));
-    }
   }
 
   private CompletionStage<List<Check>> check(Collection<MasterKeyName> besidesUsed) {

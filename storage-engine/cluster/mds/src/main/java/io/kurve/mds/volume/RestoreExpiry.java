@@ -6,9 +6,11 @@ import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.RepeatedTask;
 import io.kurve.mds.state.Versioned;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,11 +38,8 @@ public final class RestoreExpiry {
   private final VolumeTable table;
   private final Volumes volumes;
   private final BooleanSupplier metadataIsCurrent;
-
-  /** A new leader counts from a volume's creation. */
+  private final RepeatedTask task;
   private final Map<VolumeId, Instant> lastOpen = new TreeMap<>();
-
-  private boolean started;
 
   /**
    * @param metadataIsCurrent false while the metadata store may be an outdated copy, in which a
@@ -51,36 +50,27 @@ public final class RestoreExpiry {
     this.table = context.table(VolumeTable.class);
     this.volumes = volumes;
     this.metadataIsCurrent = metadataIsCurrent;
+    this.task = new RepeatedTask(context, INTERVAL, this::tick);
   }
 
   /** Whenever the image has been read. */
   public void resume() {
-    if (!started) {
-      started = true;
-      schedule();
-    }
+    // Running restores need time to find a new leader.
+    context.background(context.after(INTERVAL).thenRun(task::start));
   }
 
-  private void schedule() {
-    context.background(context.after(INTERVAL).thenRun(this::tick));
-  }
-
-  private void tick() {
-    if (!context.gate().ended()) {
-      context.background(
-          context
-              .gate()
-              .read(this::findExpired)
-              .thenCompose(expired -> allOf(expired.stream().map(this::delete)))
-              .whenComplete((_, failure) -> {
-                if (failure != null) {
-                  LOG.warn(
-                      "removing abandoned restores is delayed: {}",
-                      LeaderContext.cause(failure).getMessage());
-                }
-                schedule();
-              }));
-    }
+  private CompletionStage<Void> tick() {
+    return context
+        .gate()
+        .read(this::findExpired)
+        .thenCompose(expired -> allOf(expired.stream().map(this::delete)))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            LOG.warn(
+                "removing abandoned restores is delayed: {}",
+                LeaderContext.cause(failure).getMessage());
+          }
+        });
   }
 
   private List<VolumeUse> findExpired() {
@@ -99,12 +89,17 @@ public final class RestoreExpiry {
       return List.of();
     }
     return unfinished.stream()
-        .filter(use ->
-            lastOpen
-                .getOrDefault(use.volume().id(), use.volume().created())
-                .plus(MAX_IDLE_TIME)
-                .isBefore(now))
+        .filter(use -> lastUse(use).plus(MAX_IDLE_TIME).isBefore(now))
         .toList();
+  }
+
+  /** A killed attempt leaves its attachment, so a new leader knows when that attempt began. */
+  private Instant lastUse(VolumeUse use) {
+    return Stream.concat(
+            Stream.of(lastOpen.getOrDefault(use.volume().id(), use.volume().created())),
+            use.attachments().stream().map(Attachment::since))
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
   }
 
   private boolean isUnfinished(VolumeRecord volume) {
