@@ -24,9 +24,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads how far Jobs are, and how they have ended. */
 final class Jobs {
+  private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
   private static final int EXIT_BY_SIGNAL = 129;
   private static final int PROGRESS_LINES = 5;
   private static final int MAX_OUTPUT_LINES = 1000;
@@ -66,6 +69,13 @@ final class Jobs {
         .map(this::finalLine)
         .or(() -> condition(job, "Failed").map(JobCondition::getMessage))
         .orElse("Job " + Owned.name(job) + " has failed");
+  }
+
+  /** No status shows a failure that a retry has overcome, and the pod's log goes with the Job. */
+  void logRetry(Job job) {
+    if (hasSucceeded(job) && Objects.requireNonNullElse(job.getStatus().getFailed(), 0) > 0) {
+      LOG.info("Job {} has succeeded after a failed attempt: {}", Owned.name(job), failure(job));
+    }
   }
 
   private String finalLine(ContainerStateTerminated end) {

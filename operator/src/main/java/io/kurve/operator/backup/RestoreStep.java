@@ -311,7 +311,10 @@ final class RestoreStep {
       return Outcome.standby("shared claim " + target.title() + " is restored at the promotion");
     }
     List<Job> runs = target.jobsIn(cluster).reversed();
-    runs.stream().skip(1).forEach(cluster.owned()::delete);
+    for (Job spent : runs.stream().skip(1).toList()) {
+      jobs.logRetry(spent);
+      cluster.owned().delete(spent);
+    }
     long number = 0;
     if (!runs.isEmpty()) {
       Job last = runs.getFirst();

@@ -48,6 +48,7 @@ final class ScheduledBackups {
   }
 
   private void recordOutcome(ClaimProgress claim, String snapshot, Job job) {
+    jobs.logRetry(job);
     jobs.warnings(job).forEach(warning -> report.note(claim, Reason.BackupWarning, warning));
     boolean usable = Jobs.hasSucceeded(job) || jobs.hasReachedLastCommand(job);
     boolean checked = Jobs.hasCheck(job) && (usable || jobs.hasReachedCheck(job));
