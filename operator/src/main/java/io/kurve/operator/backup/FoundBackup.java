@@ -49,14 +49,18 @@ record FoundBackup(
 
   /** The same for the backups that were snapshotted together, and for no others. */
   String group() {
-    return labels.containsKey(BackupLabelKeys.GROUP_SIZE)
-        ? "%s %s %s %s"
-            .formatted(
-                cluster,
-                labels.get(BackupLabelKeys.NAMESPACE),
-                labels.get(BackupLabelKeys.SCHEDULE),
-                taken)
-        : id;
+    return isGrouped() ? series() + " " + taken : id;
+  }
+
+  boolean isGrouped() {
+    return labels.containsKey(BackupLabelKeys.GROUP_SIZE);
+  }
+
+  /** The same for one schedule's backups of a namespace, in which each group replaces the last. */
+  String series() {
+    return "%s %s %s"
+        .formatted(
+            cluster, labels.get(BackupLabelKeys.NAMESPACE), labels.get(BackupLabelKeys.SCHEDULE));
   }
 
   int groupSize() {

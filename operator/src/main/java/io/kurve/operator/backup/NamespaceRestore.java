@@ -184,6 +184,7 @@ final class NamespaceRestore {
     obstacle
         .filter(one -> one.phase() == Phase.Waiting)
         .ifPresent(one -> warning = Optional.of("last search: " + one.finding().message()));
+    plan.skipReplaced();
     if (promotesNow || (request != null && hasData && plan.hasAppliedAllFound())) {
       plan.beginPromotion();
       promotionStarted = Optional.of(now.toString());

@@ -69,12 +69,6 @@ final class PlannedClaim {
     phase = Phase.Skipped;
   }
 
-  boolean hasAppliedNewerThan(PlannedClaim other) {
-    return namespace.equals(other.namespace)
-        && applied.isPresent()
-        && other.wanted.filter(known -> known.time().isBefore(applied.get().time())).isPresent();
-  }
-
   boolean isBehind() {
     return wanted.isPresent() && !wanted.equals(applied);
   }

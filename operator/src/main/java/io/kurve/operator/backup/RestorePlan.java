@@ -13,7 +13,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -70,9 +72,6 @@ final class RestorePlan {
       }
       group.forEach((claim, backup) -> hasAllFound &= claim.wanted.equals(Optional.of(backup)));
     }
-    if (hasAllFound) {
-      found.stream().filter(ClaimSearch.Found::isSkipped).forEach(this::skipIfReplaced);
-    }
     // Such a claim has neither data nor a KurveRestore that a user could delete.
     claims
         .values()
@@ -81,15 +80,6 @@ final class RestorePlan {
                 && claim.wanted.or(() -> claim.applied).isEmpty()
                 && found.stream().noneMatch(claim::is));
     return refusals;
-  }
-
-  /** Also covers a newer group that shares no member with the claim's last one. */
-  private void skipIfReplaced(ClaimSearch.Found skipped) {
-    claims.values().stream()
-        .filter(claim -> claim.is(skipped) && claim.wanted.isPresent())
-        .filter(
-            claim -> claims.values().stream().anyMatch(other -> other.hasAppliedNewerThan(claim)))
-        .forEach(PlannedClaim::skip);
   }
 
   private static Optional<String> refusal(PlannedClaim claim, FoundBackup next) {
@@ -136,6 +126,31 @@ final class RestorePlan {
     }
   }
 
+  /**
+   * Skips the claims that an applied group has left out, also if that group shares no member with
+   * theirs. Not during a promotion, which cannot be taken back.
+   */
+  void skipReplaced() {
+    Predicate<FoundBackup> isReplaced = replacedBackups();
+    claims.values().stream()
+        .filter(claim -> claim.wanted.filter(isReplaced).isPresent())
+        .forEach(PlannedClaim::skip);
+  }
+
+  /** A backup is replaced only once the standby has the data of a newer group. */
+  private Predicate<FoundBackup> replacedBackups() {
+    Map<String, Instant> newest =
+        claims.values().stream()
+            .flatMap(claim -> claim.applied.stream())
+            .filter(FoundBackup::isGrouped)
+            .collect(
+                Collectors.toMap(
+                    FoundBackup::series,
+                    FoundBackup::time,
+                    BinaryOperator.maxBy(Instant::compareTo)));
+    return backup -> backup.time().isBefore(newest.getOrDefault(backup.series(), Instant.MIN));
+  }
+
   boolean hasAppliedAllFound() {
     return hasAllFound && claims.values().stream().noneMatch(PlannedClaim::isBehind);
   }
@@ -163,8 +178,8 @@ final class RestorePlan {
 
   /** The members of the completely applied groups that no newer group has replaced. */
   List<PlannedClaim> promotable() {
-    return completeGroups(claim -> claim.applied).stream()
-        .filter(group -> group.stream().anyMatch(claim -> claim.phase != Phase.Skipped))
+    Predicate<FoundBackup> isReplaced = replacedBackups();
+    return completeGroups(claim -> claim.applied.filter(isReplaced.negate())).stream()
         .flatMap(List::stream)
         .toList();
   }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class RestorePlanTest {
   private final RestorePlan plan = new RestorePlan();
+  private String schedule = "often";
 
   private static Instant time(int run) {
     return Instant.ofEpochSecond(run);
@@ -37,7 +38,11 @@ final class RestorePlanTest {
                         time(run).toString(),
                         1,
                         null,
-                        Map.of(BackupLabelKeys.GROUP_SIZE, String.valueOf(members.length)),
+                        Map.of(
+                            BackupLabelKeys.SCHEDULE,
+                            schedule,
+                            BackupLabelKeys.GROUP_SIZE,
+                            String.valueOf(members.length)),
                         null,
                         "first")))
             .toList(),
@@ -47,6 +52,7 @@ final class RestorePlanTest {
   private void apply(int run, String... members) {
     assertThat(find(run, members)).isEmpty();
     plan.recordApplied((_, _) -> true);
+    plan.skipReplaced();
   }
 
   private PlannedClaim claim(String name) {
@@ -147,11 +153,33 @@ final class RestorePlanTest {
     assertThat(wanted()).containsExactly("new@3", "old@2");
 
     apply(3, "new");
-    plan.accept(List.of(without("old", "skipped")), Instant.EPOCH);
     plan.beginPromotion();
 
     assertThat(wanted()).containsExactly("new@3");
     assertThat(claim("old").phase).isEqualTo(Phase.Skipped);
+  }
+
+  @Test
+  void aClaimThatHasLeftIsPromotedWhileItsSuccessorHasNoData() {
+    apply(1, "old");
+    find(2, "new", "old");
+    claim("new").phase = Phase.Waiting;
+    find(3, "new");
+
+    plan.beginPromotion();
+
+    assertThat(wanted()).containsExactly("new@3", "old@1");
+  }
+
+  @Test
+  void anotherSchedulesGroupReplacesNoClaim() {
+    apply(1, "data");
+    schedule = "daily";
+    apply(2, "archive");
+
+    plan.beginPromotion();
+
+    assertThat(wanted()).containsExactly("archive@2", "data@1");
   }
 
   @Test

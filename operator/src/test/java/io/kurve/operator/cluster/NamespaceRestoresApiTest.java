@@ -40,6 +40,15 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     passes();
   }
 
+  private void startNextSearch() {
+    world
+        .admin
+        .resource(job("claims"))
+        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
+        .delete();
+    passes();
+  }
+
   private void passes() {
     for (int pass = 0; pass < 3; pass++) {
       world.backupPass();
@@ -187,20 +196,10 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     apply("data", 1);
     apply("wal", 1);
 
-    world
-        .admin
-        .resource(job("claims"))
-        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
-        .delete();
-    passes();
+    startNextSearch();
     fail(job("claims"), "kurve: the bucket is down");
     passes();
-    world
-        .admin
-        .resource(job("claims"))
-        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
-        .delete();
-    passes();
+    startNextSearch();
     assertThat(readyMessage(Phase.Standby)).contains("the bucket is down");
 
     findGroup(1);
