@@ -17,19 +17,29 @@ public final class RepeatedTask {
     this.work = work;
   }
 
-  /** Only the first call has an effect, because a leader may read its image more than once. */
   public void start() {
+    startWith(this::run);
+  }
+
+  public void startAfterPause() {
+    startWith(this::runAfterPause);
+  }
+
+  /** Only the first call has an effect, because a leader may read its image more than once. */
+  private void startWith(Runnable first) {
     if (!started) {
       started = true;
-      run();
+      first.run();
     }
   }
 
   private void run() {
     if (!context.gate().ended()) {
-      context.background(
-          work.get()
-              .whenComplete((_, _) -> context.background(context.after(pause).thenRun(this::run))));
+      context.background(work.get().whenComplete((_, _) -> runAfterPause()));
     }
+  }
+
+  private void runAfterPause() {
+    context.background(context.after(pause).thenRun(this::run));
   }
 }

@@ -56,7 +56,7 @@ public final class RestoreExpiry {
   /** Whenever the image has been read. */
   public void resume() {
     // Running restores need time to find a new leader.
-    context.background(context.after(INTERVAL).thenRun(task::start));
+    task.startAfterPause();
   }
 
   private CompletionStage<Void> tick() {
