@@ -198,6 +198,10 @@ spec:
                       - "Standby"
                       - "Waiting"
                       type: "string"
+                    replaced:
+                      description: "Whether a newer group without this claim has been\
+                        \ applied."
+                      type: "boolean"
                     taken:
                       description: "When the snapshot of the restored or applied backup\
                         \ was taken."

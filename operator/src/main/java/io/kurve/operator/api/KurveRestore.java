@@ -199,6 +199,9 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
           @Nullable String wanted,
       @JsonPropertyDescription("The operator's record of the backup that a promotion would use.")
           @Nullable String applied,
+      @JsonPropertyDescription("Whether a newer group without this claim has been applied.")
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          boolean replaced,
       @JsonPropertyDescription("The block volume that is being promoted.") @Nullable String volume,
       @JsonPropertyDescription("Whether the rest of the claim's group allows it to be bound.")
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)

@@ -19,6 +19,9 @@ final class PlannedClaim {
   /** Of a standby: the backup of the last group that all its members have applied. */
   Optional<FoundBackup> applied = Optional.empty();
 
+  /** Stored, because the claims of the newer group can leave the plan again. */
+  boolean replaced;
+
   /** Present from the promotion on, when the volume must outlive its child. */
   Optional<String> volume = Optional.empty();
 
@@ -38,6 +41,7 @@ final class PlannedClaim {
         Optional.ofNullable(entry.wanted()).map(text -> json.unmarshal(text, FoundBackup.class));
     applied =
         Optional.ofNullable(entry.applied()).map(text -> json.unmarshal(text, FoundBackup.class));
+    replaced = entry.replaced();
     volume = Optional.ofNullable(entry.volume());
     bindable = entry.bindable();
   }
@@ -51,6 +55,7 @@ final class PlannedClaim {
         found,
         wanted.map(json::asJson).orElse(null),
         applied.map(json::asJson).orElse(null),
+        replaced,
         volume.orElse(null),
         bindable);
   }
@@ -67,6 +72,11 @@ final class PlannedClaim {
   void skip() {
     wanted = Optional.empty();
     phase = Phase.Skipped;
+  }
+
+  void recordApplied() {
+    applied = wanted;
+    replaced = false;
   }
 
   boolean isBehind() {

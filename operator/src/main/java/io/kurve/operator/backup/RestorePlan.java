@@ -121,8 +121,12 @@ final class RestorePlan {
                   .wanted
                   .filter(backup -> backup.kind().isShared() || hasPoint.test(claim, backup.time()))
                   .isPresent())) {
-        group.forEach(claim -> claim.applied = claim.wanted);
+        group.forEach(PlannedClaim::recordApplied);
       }
+    }
+    Predicate<FoundBackup> isReplaced = replacedBackups();
+    for (PlannedClaim claim : claims.values()) {
+      claim.replaced |= claim.applied.filter(isReplaced).isPresent();
     }
   }
 
@@ -156,13 +160,21 @@ final class RestorePlan {
   }
 
   /**
-   * Returns to the completely applied groups (rule R9). A group without one finishes its first
+   * Returns to the completely applied groups (rule R9). A series without one finishes its first
    * copy.
    */
   void beginPromotion() {
     List<PlannedClaim> ready = promotable();
+    Set<String> readySeries =
+        ready.stream()
+            .flatMap(claim -> claim.applied.stream())
+            .filter(FoundBackup::isGrouped)
+            .map(FoundBackup::series)
+            .collect(Collectors.toSet());
+    Predicate<FoundBackup> isAhead =
+        backup -> backup.isGrouped() && readySeries.contains(backup.series());
     List<PlannedClaim> copying =
-        completeGroups(claim -> claim.wanted).stream()
+        completeGroups(claim -> claim.wanted.filter(isAhead.negate())).stream()
             .filter(group -> Collections.disjoint(group, ready))
             .flatMap(List::stream)
             .toList();
@@ -178,8 +190,7 @@ final class RestorePlan {
 
   /** The members of the completely applied groups that no newer group has replaced. */
   List<PlannedClaim> promotable() {
-    Predicate<FoundBackup> isReplaced = replacedBackups();
-    return completeGroups(claim -> claim.applied.filter(isReplaced.negate())).stream()
+    return completeGroups(claim -> claim.applied.filter(_ -> !claim.replaced)).stream()
         .flatMap(List::stream)
         .toList();
   }

@@ -2,6 +2,7 @@ package io.kurve.operator.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.operator.api.KurveRestore.Phase;
 import java.time.Instant;
@@ -168,7 +169,24 @@ final class RestorePlanTest {
 
     plan.beginPromotion();
 
-    assertThat(wanted()).containsExactly("new@3", "old@1");
+    assertThat(wanted()).containsExactly("old@1");
+    assertThat(claim("new").phase).isEqualTo(Phase.Failed);
+  }
+
+  @Test
+  void aReplacedClaimIsNotPromotableUntilItJoinsAGroupAgain() {
+    apply(1, "old");
+    apply(2, "new");
+    KubernetesSerialization json = new KubernetesSerialization();
+    PlannedClaim stored = new PlannedClaim(claim("old").entry(json, true), json);
+    plan.claims.clear();
+    plan.add(stored);
+
+    plan.recordApplied((_, _) -> true);
+    assertThat(plan.promotable()).isEmpty();
+
+    apply(3, "old");
+    assertThat(plan.promotable()).containsExactly(stored);
   }
 
   @Test
@@ -185,6 +203,7 @@ final class RestorePlanTest {
   @Test
   void aFirstCopyContinuesDuringAPromotion() {
     apply(1, "small");
+    schedule = "daily";
     find(2, "large");
 
     plan.beginPromotion();
