@@ -174,6 +174,7 @@ final class NamespaceRestore {
     }
     volumes.readPoints(plan.claims.values());
     plan.recordApplied(volumes::hasPoint);
+    plan.skipReplaced();
     KurveRestore.Promote request = restore.getSpec().promote();
     // Until a group is applied, the standby must be able to move on to a newer one.
     boolean hasData = !plan.promotable().isEmpty();
@@ -184,7 +185,6 @@ final class NamespaceRestore {
     obstacle
         .filter(one -> one.phase() == Phase.Waiting)
         .ifPresent(one -> warning = Optional.of("last search: " + one.finding().message()));
-    plan.skipReplaced();
     if (promotesNow || (request != null && hasData && plan.hasAppliedAllFound())) {
       plan.beginPromotion();
       promotionStarted = Optional.of(now.toString());

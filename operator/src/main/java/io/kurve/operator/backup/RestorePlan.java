@@ -17,6 +17,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides which backup each claim of a restore of namespaces gets. A standby repeats the first two
@@ -79,6 +80,7 @@ final class RestorePlan {
             claim.phase == Phase.Failed
                 && claim.wanted.or(() -> claim.applied).isEmpty()
                 && found.stream().noneMatch(claim::is));
+    skipReplaced();
     return refusals;
   }
 
@@ -124,28 +126,27 @@ final class RestorePlan {
         group.forEach(PlannedClaim::recordApplied);
       }
     }
-    Predicate<FoundBackup> isReplaced = replacedBackups();
-    for (PlannedClaim claim : claims.values()) {
-      claim.replaced |= claim.applied.filter(isReplaced).isPresent();
-    }
   }
 
   /**
    * Skips the claims that an applied group has left out, also if that group shares no member with
-   * theirs. Not during a promotion, which cannot be taken back.
+   * theirs. A backup is replaced only once the standby has the data of a newer group. Not during a
+   * promotion, which cannot be taken back.
    */
   void skipReplaced() {
-    Predicate<FoundBackup> isReplaced = replacedBackups();
-    claims.values().stream()
-        .filter(claim -> claim.wanted.filter(isReplaced).isPresent())
-        .forEach(PlannedClaim::skip);
+    Predicate<FoundBackup> isReplaced =
+        olderInItsSeriesThan(claims.values().stream().flatMap(claim -> claim.applied.stream()));
+    for (PlannedClaim claim : claims.values()) {
+      claim.replaced |= claim.applied.filter(isReplaced).isPresent();
+      if (claim.wanted.filter(isReplaced).isPresent()) {
+        claim.skip();
+      }
+    }
   }
 
-  /** A backup is replaced only once the standby has the data of a newer group. */
-  private Predicate<FoundBackup> replacedBackups() {
+  private static Predicate<FoundBackup> olderInItsSeriesThan(Stream<FoundBackup> backups) {
     Map<String, Instant> newest =
-        claims.values().stream()
-            .flatMap(claim -> claim.applied.stream())
+        backups
             .filter(FoundBackup::isGrouped)
             .collect(
                 Collectors.toMap(
@@ -160,8 +161,8 @@ final class RestorePlan {
   }
 
   /**
-   * Returns to the completely applied groups (rule R9). A series without one finishes its first
-   * copy.
+   * Returns to the completely applied groups (rule R9). A series without one finishes the first
+   * copy of its newest group.
    */
   void beginPromotion() {
     List<PlannedClaim> ready = promotable();
@@ -178,9 +179,13 @@ final class RestorePlan {
             .filter(group -> Collections.disjoint(group, ready))
             .flatMap(List::stream)
             .toList();
+    Predicate<FoundBackup> hasSuccessor =
+        olderInItsSeriesThan(copying.stream().flatMap(claim -> claim.wanted.stream()));
     for (PlannedClaim claim : claims.values()) {
       if (!copying.contains(claim)) {
         claim.wanted = claim.applied.filter(_ -> ready.contains(claim));
+      } else if (claim.wanted.filter(hasSuccessor).isPresent()) {
+        claim.skip();
       }
       if (claim.wanted.isEmpty() && claim.phase != Phase.Skipped) {
         claim.phase = Phase.Failed;

@@ -213,6 +213,19 @@ final class RestorePlanTest {
   }
 
   @Test
+  void aPromotionFinishesOnlyTheNewestFirstCopyOfASchedule() {
+    apply(1, "small");
+    schedule = "daily";
+    find(2, "old");
+    find(3, "new");
+
+    plan.beginPromotion();
+
+    assertThat(wanted()).containsExactly("new@3", "small@1");
+    assertThat(claim("old").phase).isEqualTo(Phase.Skipped);
+  }
+
+  @Test
   void aTruncatedLogIsNoListing() {
     String log =
         "a notice\n{\"claims\":[{\"namespace\":\"a\",\"name\":\"b\",\"state\":\"skipped\"}],\"warnings\":[]}";
