@@ -134,12 +134,25 @@ final class KubectlPluginTest {
   @Test
   void oneOfSeveralClustersMustBeChosen() throws Exception {
     write("pods", MDS + "second-mds-0|mds|second|then|True||||\n");
+    write("clusters", "kurve\nsecond\n");
     assertThat(run("disk", "list").err()).contains("several KurveClusters: kurve second");
     assertThat(run("disk", "list", "--cluster", "third").exit()).isEqualTo(3);
     assertThat(run("disk", "list", "-n", "other").exit()).isEqualTo(3);
     assertThat(run("disk", "list", "--cluster", "second").exit()).isZero();
     assertThat(read("calls")).contains("second-mds-0").doesNotContain(" mds-0");
     assertThat(lines("environment")).contains("KURVE_COMMAND=kubectl kurve --cluster second");
+  }
+
+  @Test
+  void theRemainingPodsOfADeletedClusterNeedNoChoice() throws Exception {
+    write("pods", "kurv-mds-0|mds|kurv|then|True||||\n" + MDS);
+    write("clusters", "kurve\n");
+    assertThat(run("disk", "list").exit()).isZero();
+    assertThat(read("calls")).contains(" mds-0").doesNotContain("kurv-mds-0");
+    assertThat(lines("environment")).contains("KURVE_COMMAND=kubectl kurve");
+
+    write("forbidden", "");
+    assertThat(run("disk", "list").err()).contains("several KurveClusters: kurv kurve");
   }
 
   @ParameterizedTest
