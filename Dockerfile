@@ -20,19 +20,20 @@ FROM ${PREVIOUS_ETCD_IMAGE} AS previous-etcd
 
 FROM ${JDK_IMAGE} AS runtime
 COPY build/runtime /tmp/runtime
-RUN sh /tmp/runtime /opt/java
+# Not into /opt/java: Temurin keeps its JDK there, and jlink refuses a folder that exists.
+RUN sh /tmp/runtime /opt/runtime
 
 FROM ${JDK_IMAGE} AS classes
-COPY --from=runtime /opt/java /opt/java
+COPY --from=runtime /opt/runtime /opt/runtime
 COPY --from=jars /src/dist/target/kurve/ /opt/kurve/
 COPY build/class-archive build/classes.txt /tmp/
-RUN sh /tmp/class-archive /opt/java /opt/kurve && chmod -R a+rX /opt/kurve
+RUN sh /tmp/class-archive /opt/runtime /opt/kurve && chmod -R a+rX /opt/kurve
 
 FROM ${BASE_IMAGE}
 RUN apt-get update \
     && apt-get install -y --no-install-recommends e2fsprogs xfsprogs mount util-linux \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
-COPY --from=runtime /opt/java /opt/java
+COPY --from=runtime /opt/runtime /opt/java
 COPY --from=etcd /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/
 COPY --from=previous-etcd /usr/local/bin/etcd /usr/local/bin/etcd-3.5
 COPY --from=jars /src/dist/src/image/ /usr/local/bin/
