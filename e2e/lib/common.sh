@@ -8,7 +8,8 @@ e2e=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 root=${e2e%/*}
 run=$e2e/.run
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kurve
-net=kurve-e2e
+# Checkouts that give their networks different names can run the API tests beside a cluster.
+net=${KURVE_E2E_NET:-kurve-e2e}
 gateway=10.99.0.1
 possible_nodes="1 2 3 4 5 6 7 8 9"
 # e2e/node adds and removes nodes.
