@@ -48,7 +48,7 @@
 
   <properties>
     <!-- Kurve's version. Change it with build/version, which copies it to the chart. -->
-    <revision>0.6.0</revision>
+    <revision>0.7.0</revision>
 
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

@@ -3,6 +3,6 @@ name: kurve
 description: Replicated block volumes and shared file systems for Kubernetes
 type: application
 # build/version writes both versions.
-version: 0.6.0
-appVersion: 0.6.0
+version: 0.7.0
+appVersion: 0.7.0
 kubeVersion: ">=1.31.0-0"

@@ -6,7 +6,7 @@
   <version>1</version>
 
   <properties>
-    <kurve.version>0.6.0</kurve.version>
+    <kurve.version>0.7.0</kurve.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
