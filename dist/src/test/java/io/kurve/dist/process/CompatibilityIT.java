@@ -249,7 +249,7 @@ final class CompatibilityIT {
     }
   }
 
-  @ForEachRelease(since = Release.THIRD)
+  @ForEachRelease(since = Release.THIRD, before = Release.FOURTH)
   void aClusterMigratesWithAKillAtEachStepAndThenRecoversFromItsDisks(Release release)
       throws Exception {
     Path old = release.build();

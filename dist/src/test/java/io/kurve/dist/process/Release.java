@@ -22,6 +22,9 @@ record Release(String commit) {
   /** Version 0.5.0. Has cluster format 3, file system and backup format 2, TLS and encryption. */
   static final String THIRD = "205595309a2948b19d4bf3856c523510b3f26239";
 
+  /** Version 0.6.0. Has cluster format 4, file system format 3, standbys and backup folders. */
+  static final String FOURTH = "48e65f1ff08c75ada4dd4ee90cd0accae1e88ad6";
+
   /**
    * All releases, or the one whose commit starts with the system property {@code kurve.release}.
    */
