@@ -7,7 +7,7 @@ kurve_tools=${XDG_CACHE_HOME:-$kurve_tools}/kurve/conda
 
 jdk_version() {
   [ -x "$1" ] || return 0
-  "$1" -version 2>&1 | sed -n 's/.*version "\([0-9][0-9]*\).*/\1/p' | head -1
+  "$1" -version 2>&1 | sed -n 's/.*version "\([0-9][0-9]*\).*/\1/p' | sed -n 1p
 }
 
 find_jdk() {

@@ -45,7 +45,7 @@ condition() { field "$1" "{.status.conditions[?(@.type==\"$2\")].${3:-reason}}";
 # The command line, in the pod of an MDS that is ready.
 kurve() {
   local pod
-  pod=$(system get pods --selector kurve.io/role=mds --no-headers | awk 'split($2, ready, "/") && ready[1] == ready[2] && $3 == "Running" { print $1; exit }')
+  pod=$(system get pods --selector kurve.io/role=mds --no-headers | awk 'split($2, ready, "/") && ready[1] == ready[2] && $3 == "Running" && !found++ { print $1 }')
   system exec "$pod" --container kurve -- kurve "$@"
 }
 
@@ -155,7 +155,7 @@ upgrade_image() {
   helm upgrade kurve "$root/charts/kurve" --namespace $namespace --reuse-values --set "image=$next" >/dev/null && echo "$next"
 }
 
-holds_nothing() { kurve disk list --output json | tr -d ' \n' | grep -o "{[^{}]*$1[^{}]*}" | grep -q '"copysets":0'; }
+holds_nothing() { kurve disk list --output json | tr -d ' \n' | grep -o "{[^{}]*$1[^{}]*}" | grep '"copysets":0' >/dev/null; }
 
 chunkservers_on() { system get pods --selector kurve.io/role=chunkserver --field-selector "spec.nodeName=node$1" --output name | wc -l; }
 
