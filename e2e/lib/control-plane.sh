@@ -16,7 +16,7 @@ apiVersion: v1
 kind: Config
 current-context: e2e
 contexts: [{name: e2e, context: {cluster: e2e, user: $1}}]
-clusters: [{name: e2e, cluster: {server: "https://$gateway:6443", certificate-authority: apiserver.crt}}]
+clusters: [{name: e2e, cluster: {server: "https://$gateway_host:6443", certificate-authority: apiserver.crt}}]
 users: [{name: $1, user: {token: "$token"}}]
 END
 }
@@ -27,16 +27,18 @@ wrapper() {
   chmod +x "$run/bin/$1"
 }
 
+# start_api_server [OPTION...]: the options are those that cluster_has reports.
 start_api_server() {
   [ ! -e "/run/netns/$net" ] || fail "this machine has a test cluster already — end it with e2e/down, where it was started"
   [ ! -e "$run" ] || "$e2e/down"
   mkdir -p "$run"/{bin,log,pid,keys}
   chmod 700 "$run/keys"
   ln -s "$tools" "$run/tools"
-  ip netns add $net
-  ip -n $net link set lo up
+  echo "$*" >"$run/options"
+  set_addresses
+  add_network $net
   ip -n $net link add bridge type bridge
-  ip -n $net address add $gateway/24 dev bridge
+  ip -n $net address add $gateway/$prefix_length dev bridge
   ip -n $net link set bridge up
 
   local node keys=$run/keys
@@ -55,11 +57,13 @@ start_api_server() {
 }
 
 start_api_daemons() {
-  local keys=$run/keys
+  local keys=$run/keys admission=NodeRestriction
+  ! cluster_has ordinary || admission+=,OwnerReferencesPermissionEnforcement
   daemon etcd etcd --data-dir "$run/etcd" --logger zap --log-level warn --unsafe-no-fsync
+  # No kube-proxy runs here, so the API server must call webhooks at the addresses of their pods.
   daemon api-server "$tools/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --cert-dir "$keys" \
-    --bind-address $gateway --advertise-address $gateway --service-cluster-ip-range 10.96.0.0/16 \
-    --token-auth-file "$keys/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \
+    --bind-address $gateway --advertise-address $gateway --service-cluster-ip-range $service_range --enable-aggregator-routing \
+    --token-auth-file "$keys/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins $admission \
     --service-account-issuer https://kubernetes.default.svc --service-account-key-file "$keys/accounts.key" \
     --service-account-signing-key-file "$keys/accounts.key" --allow-privileged \
     --kubelet-preferred-address-types InternalIP
@@ -67,11 +71,16 @@ start_api_daemons() {
 }
 
 start_controllers() {
-  local keys=$run/keys
+  local keys=$run/keys timers=()
+  cluster_has ordinary || timers=(--node-monitor-grace-period 30s)
   daemon controllers "$tools/kube-controller-manager" --kubeconfig "$keys/controllers.kubeconfig" --secure-port 0 \
     --leader-elect=false --use-service-account-credentials --service-account-private-key-file "$keys/accounts.key" \
-    --root-ca-file "$keys/apiserver.crt" --node-monitor-grace-period 30s --flex-volume-plugin-dir "$run/flex"
+    --root-ca-file "$keys/apiserver.crt" "${timers[@]}" --flex-volume-plugin-dir "$run/flex"
   daemon scheduler "$tools/kube-scheduler" --kubeconfig "$keys/scheduler.kubeconfig" --secure-port 0 --leader-elect=false
+  if cluster_has ordinary; then
+    sed "s|DNS_SERVICE|$dns_service|" "$e2e/lib/dns.yaml" | kubectl apply --filename - >/dev/null
+    return
+  fi
   cat >"$run/Corefile" <<END
 . {
   bind $gateway

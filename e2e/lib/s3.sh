@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # common.sh sets the variables
 # An S3 server for scenarios. It listens on the test cluster's own bridge.
-endpoint=http://$gateway:8333
+endpoint=http://$gateway_host:8333
 
 # s3 METHOD PATH
 s3() {

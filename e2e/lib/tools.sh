@@ -58,6 +58,17 @@ get_node_tools() {
   make_image tools.tar '"Cmd": ["sleep", "2000000000"]' fio "$tools"/csi-{provisioner,attacher,resizer,snapshotter} -- $tools_image
 }
 
+# What only an ordinary cluster has: containerd 2, which Debian 12 lacks, and an image of the name server.
+get_ordinary_tools() {
+  local folder=$tools/containerd-2
+  if ! cmp --quiet "$e2e/tools/containerd/go.mod" "$folder/go.mod"; then
+    say "building containerd 2; once, and that takes minutes"
+    CGO_ENABLED=0 go -C "$e2e/tools/containerd" build -buildvcs=false -trimpath -ldflags '-s -w' -o "$folder/" tool
+    cp "$e2e/tools/containerd/go.mod" "$folder/"
+  fi
+  [ -e "$tools/dns.tar" ] || make_image dns.tar '"Entrypoint": ["/dns"]' "" "$tools/dns" -- kurve-e2e/dns:1
+}
+
 # Kubernetes' own tests, and the one image that stands for all that their pods ask for.
 get_suite() {
   [ ! -e "$tools/suite.tar" ] || return 0

@@ -106,7 +106,10 @@ final class PartsTest {
                 .skip(2)
                 .map(word -> word.split("@", 2))
                 .map(member ->
-                    new Member(words.get(1), member[0], member.length == 2 ? member[1] : "")))
+                    new Member(
+                        words.get(1).replaceFirst(",(ordinary|ipv6)$", ""),
+                        member[0],
+                        member.length == 2 ? member[1] : "")))
         .toList();
   }
 
