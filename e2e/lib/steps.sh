@@ -49,6 +49,11 @@ kurve() {
   system exec "$pod" --container kurve -- kurve "$@"
 }
 
+mds_leader() {
+  local pod
+  for pod in kurve-mds-{0,1,2}; do system logs $pod | sed -n "/elected in/s/ .*/ $pod/p"; done | sort | tail -1 | cut -d' ' -f2
+}
+
 is_whole() {
   is AsWanted condition kurvecluster/kurve Healthy && is AsWanted condition kurvecluster/kurve UpToDate &&
     system wait pods --all --for condition=Ready --timeout 0s >/dev/null && kurve cluster status >/dev/null
