@@ -9,7 +9,7 @@ case ":$PATH:" in *":$kurve_tools/bin:"*) ;; *) export PATH=$PATH:$kurve_tools/b
 jdk_package=jdk:openjdk-25-jdk-headless
 
 # need_packages PROGRAM:PACKAGE...: installs the missing programs, or prints the command that does and exits.
-# PACKAGE is Debian's name. PROGRAM may be a path.
+# PACKAGE is Debian's name. PROGRAM may be the path of any file.
 need_packages() {
   install_missing "$@" && return
   echo "${0##*/}: $install_problem — $install_remedy" >&2
@@ -42,18 +42,21 @@ install_missing() {
 is_installed() {
   if [ "$1" = "$jdk_package" ]; then
     find_jdk >/dev/null 2>&1
+  elif [[ $1 == /* ]]; then
+    [ -e "${1%%:*}" ]
   else
     PATH="$PATH:/usr/sbin:/sbin" command -v "${1%%:*}" >/dev/null
   fi
 }
 
+# A package that would replace another does not count. The distribution's containerd, for example, would remove Docker.
 apt_has() {
-  apt-get install --simulate -qq "$1" >/dev/null 2>&1
+  apt-get install --simulate --no-remove -qq "$1" >/dev/null 2>&1
 }
 
 apt_install() {
   echo "${0##*/}: installing $* with apt" >&2
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" </dev/null >/dev/null
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-remove --no-install-recommends "$@" </dev/null >/dev/null
 }
 
 # Prints what to ask conda-forge for in place of a Debian package. Fails if there is no suitable build.
