@@ -92,19 +92,16 @@ get_velero() {
 # Debian's PostgreSQL, with the name, the user and the socket folder of the official image.
 get_postgres() {
   [ ! "$tools/postgres.tar" -nt "$e2e/lib/tools.sh" ] || return 0
-  need_packages /usr/lib/postgresql/15/bin/initdb:postgresql-15
   more_files=postgres_files make_image postgres.tar '"Cmd": ["postgres"]' "" -- postgres:15
 }
 
-# postgres_files FOLDER
+# postgres_files FOLDER: all programs and extensions of PostgreSQL 15, whichever version this machine has.
 postgres_files() {
-  local program home=/usr/lib/postgresql/15
-  cp --recursive --no-dereference --parents $home/lib/*.so /usr/share/{postgresql/15,zoneinfo} "$1"
-  for program in "$home"/bin/{initdb,postgres,psql,pg_isready,pg_amcheck,pgbench} /usr/bin/locale; do
-    cp --parents "$program" "$1"
-    ln -s "$program" "$1/bin/"
-    copy_libraries "$program" "$1"
-  done
+  local debian home=/usr/lib/postgresql/15
+  debian=$("$root/build/debian-root" unpack postgresql-15)
+  # The JIT compiler would double the image, and PostgreSQL works without it.
+  tar -C "$debian" --exclude={./dev,'libLLVM*','libz3*','llvm*',bitcode} -cf - . | tar -C "$1" -xf -
+  (cd "$1/bin" && ln -s ..$home/bin/* ../usr/bin/locale .)
   install -D --mode 644 /dev/stdin "$1/etc/passwd" <<<'postgres:x:999:999::/tmp:/bin/sh'
   install --directory --owner 999 "$1/var/run/postgresql"
 }
