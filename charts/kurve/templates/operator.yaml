@@ -20,7 +20,7 @@ rules:
   - {apiGroups: [kurve.io], resources: [kurveschedules, kurverestores], verbs: [get, list]}
   - {apiGroups: [kurve.io], resources: [kurveschedules/status, kurverestores/status], verbs: [update]}
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [get, list, delete]}
-  {{- if include "kurve.wantsSnapshots" . }}
+  {{- if include "kurve.hasSnapshots" . }}
   # Only the snapshotter removes a content's finalizer. Without it, a snapshot that has a content would never expire.
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [create]}
   {{- end }}

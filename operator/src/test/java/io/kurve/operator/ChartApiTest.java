@@ -178,6 +178,9 @@ class ChartApiTest {
     assertThat(find(objects, "Deployment", "kurve-csi-controller").findValuesAsText("image"))
         .filteredOn("registry.k8s.io/sig-storage/csi-snapshotter:v8.7.0"::equals)
         .hasSize(sidecars);
+    assertThat(find(objects, "ClusterRole", "kurve-operator").get("rules"))
+        .filteredOn(rule -> rule.toString().matches(".*volumesnapshotcontents.*create.*"))
+        .hasSize(sidecars);
     String rules = find(objects, "ClusterRole", "kurve-csi-controller").toString();
     assertThat(rules.contains("volumesnapshotcontents")).isEqualTo(classes == 1);
     assertThat(rules.contains("volumegroupsnapshotcontents")).isEqualTo(groupClasses == 1);

@@ -316,7 +316,10 @@ public final class VolumeSnapshots {
     return object;
   }
 
-  /** CONFLICT comes from an earlier attempt, and NOT_FOUND from a missing definition. */
+  /**
+   * CONFLICT comes from an earlier attempt. A missing definition gives NOT_FOUND, or FORBIDDEN
+   * because the chart grants the right to create only together with the snapshotter.
+   */
   private static void create(
       NonNamespaceOperation<
               GenericKubernetesResource,
@@ -327,8 +330,13 @@ public final class VolumeSnapshots {
     try {
       kind.resource(object).create();
     } catch (KubernetesClientException e) {
-      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT
-          && e.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+      boolean expected =
+          switch (e.getCode()) {
+            case HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND -> true;
+            case HttpURLConnection.HTTP_FORBIDDEN -> OptionalKinds.stream(kind).isEmpty();
+            default -> false;
+          };
+      if (!expected) {
         throw e;
       }
     }
