@@ -13,6 +13,8 @@ rules:
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list]}
   - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list]}
   - {apiGroups: [""], resources: [events], verbs: [get, create]}
+  # KubeVirt's importer learns from a StorageProfile which claims a class serves.
+  - {apiGroups: [cdi.kubevirt.io], resources: [storageprofiles], verbs: [list, create, update]}
   # Failover taints a dead node, deletes its pods, and takes their volumes out of its status.
   - {apiGroups: [""], resources: [nodes, nodes/status], verbs: [get, list, watch, update, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}

@@ -80,23 +80,6 @@ allowVolumeExpansion: true
 mountOptions: {{ toJson . }}
 {{- end }}
 {{ toYaml $immutable }}
-{{- if and (eq $kind "vm") ($.Capabilities.APIVersions.Has "cdi.kubevirt.io/v1beta1/StorageProfile") }}
-{{- /* CDI creates an empty profile for a class that has none, and Helm refuses to take that one over. */}}
-{{- $profile := lookup "cdi.kubevirt.io/v1beta1" "StorageProfile" "" $name }}
-{{- if or (not $profile) (eq $.Release.Name (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $profile)) }}
----
-apiVersion: cdi.kubevirt.io/v1beta1
-kind: StorageProfile
-metadata:
-  name: {{ $name }}
-spec:
-  claimPropertySets:
-    - {accessModes: [ReadWriteMany], volumeMode: Block}
-    - {accessModes: [ReadWriteOnce], volumeMode: Block}
-    - {accessModes: [ReadWriteOnce], volumeMode: Filesystem}
-  cloneStrategy: csi-clone
-{{- end }}
-{{- end }}
 {{- end }}
 {{- end }}
 {{- if not (has ($all.default | default "") $names) }}

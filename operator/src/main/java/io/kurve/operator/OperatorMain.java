@@ -20,6 +20,7 @@ import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
 import io.kurve.operator.kubernetes.KubeletLogs;
 import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.operator.kubernetes.StorageProfiles;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.metrics.ClaimAnnouncements;
 import io.kurve.operator.metrics.OperatorMetrics;
@@ -148,6 +149,8 @@ public final class OperatorMain {
                   "correcting snapshot sizes",
                   SNAPSHOT_SIZES_PAUSE,
                   new VolumeSnapshots(client)::correctRestoreSizes);
+              Repeater.start(
+                  "storage profiles", INVENTORY_PAUSE, new StorageProfiles(client)::reconcile);
               Repeater.start(
                   "sync warnings", INVENTORY_PAUSE, new SyncWarnings(context, clusters)::reconcile);
               Repeater.start(

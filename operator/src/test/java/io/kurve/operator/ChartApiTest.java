@@ -91,17 +91,13 @@ class ChartApiTest {
   }
 
   @Test
-  void theClassOfVirtualMachinesGetsAStorageProfileIfCdiIsInstalled() throws Exception {
-    List<JsonNode> without = render("storageClasses.vm.iops=500");
-    List<JsonNode> with =
-        render("storageClasses.pools={ssd} --api-versions cdi.kubevirt.io/v1beta1/StorageProfile");
+  void theClassOfVirtualMachinesIsMigratableAndHasNoStorageProfile() throws Exception {
+    List<JsonNode> objects =
+        render("storageClasses.vm.iops=500 --api-versions cdi.kubevirt.io/v1beta1/StorageProfile");
 
-    assertThat(find(without, "StorageClass", "kurve-vm").at("/parameters/migratable").asText())
+    assertThat(find(objects, "StorageClass", "kurve-vm").at("/parameters/migratable").asText())
         .isEqualTo("true");
-    assertThat(without).noneMatch(object -> object.path("kind").asText().equals("StorageProfile"));
-    assertThat(Stream.of("kurve-vm", "kurve-vm-ssd"))
-        .map(name -> find(with, "StorageProfile", name).at("/spec/claimPropertySets/0").toString())
-        .containsOnly("{\"accessModes\":[\"ReadWriteMany\"],\"volumeMode\":\"Block\"}");
+    assertThat(objects).noneMatch(object -> object.path("kind").asText().equals("StorageProfile"));
   }
 
   @Test
