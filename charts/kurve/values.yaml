@@ -175,7 +175,7 @@ monitoring:
     # Annotations for the ConfigMap.
     annotations: {}
 
-# The StorageClasses kurve-ext4, kurve-xfs, kurve-block, kurve-shared and kurve-vm.
+# The StorageClasses kurve-ext4, kurve-xfs, kurve-block, kurve-shared, kurve-vm and kurve-scratch.
 storageClasses:
   # Creates the StorageClasses.
   create: true
@@ -187,7 +187,7 @@ storageClasses:
   allowSharedBlock: false
   # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, iops and bandwidth, except kurve-shared): see docs/reference/kubernetes.md.
   parameters: {}
-  # Each of these pools, and each of cluster.spec.pools, gets five more classes, such as kurve-ext4-POOL.
+  # Each of these pools, and each of cluster.spec.pools, gets six more classes, such as kurve-ext4-POOL.
   pools: []
   # For kurve-ext4: mountOptions, a list; and pool, mkfsOptions, iops and bandwidth, which replace those in parameters.
   ext4: {}
@@ -199,6 +199,8 @@ storageClasses:
   shared: {}
   # For kurve-vm, the class of virtual machines: the same keys as in ext4. See docs/use/virtual-machines.md.
   vm: {}
+  # For kurve-scratch: the same keys as in ext4. Its volumes are destroyed with their claims, whatever reclaimPolicy and retention say.
+  scratch: {}
 
 # Support for VolumeSnapshots.
 volumeSnapshots:

@@ -2,15 +2,20 @@
 {{- if $all.create }}
 {{- $changed := list }}
 {{- $changes := list }}
-{{- /* The empty name stands for the five classes without a suffix. */}}
+{{- /* The empty name stands for the six classes without a suffix. */}}
 {{- $pools := concat (list "") ($all.pools | default list) }}
 {{- range (.Values.cluster.spec).pools }}
 {{- $pools = append $pools .name }}
 {{- end }}
 {{- $names := list "" }}
 {{- range $pool := uniq $pools }}
-{{- range $kind := list "ext4" "xfs" "block" "shared" "vm" }}
+{{- range $kind := list "ext4" "xfs" "block" "shared" "vm" "scratch" }}
 {{- $name := list "kurve" $kind $pool | compact | join "-" }}
+{{- $there := lookup "storage.k8s.io/v1" "StorageClass" "" $name }}
+{{- /* Earlier charts left this name to users, and Helm refuses to take a user's class over. */}}
+{{- if and (eq $kind "scratch") $there (ne $.Release.Name (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $there)) }}
+{{- continue }}
+{{- end }}
 {{- $names = append $names $name }}
 {{- $own := get $all $kind | default dict }}
 
@@ -57,8 +62,14 @@
 {{- end }}
 {{- end }}
 
-{{- $immutable := dict "reclaimPolicy" ($all.reclaimPolicy | default "Delete") "parameters" $parameters "volumeBindingMode" "Immediate" }}
-{{- with $there := lookup "storage.k8s.io/v1" "StorageClass" "" $name }}
+{{- $reclaimPolicy := $all.reclaimPolicy | default "Delete" }}
+{{- if eq $kind "scratch" }}
+{{- $_ := set $parameters "retention" "0" }}
+{{- $reclaimPolicy = "Delete" }}
+{{- end }}
+
+{{- $immutable := dict "reclaimPolicy" $reclaimPolicy "parameters" $parameters "volumeBindingMode" "Immediate" }}
+{{- if $there }}
 {{- range $field, $wanted := $immutable }}
 {{- if ne (toJson $wanted) (toJson (get $there $field)) }}
 {{- $changed = append $changed $name }}

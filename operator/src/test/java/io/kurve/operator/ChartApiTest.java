@@ -101,6 +101,18 @@ class ChartApiTest {
   }
 
   @Test
+  void theScratchClassKeepsNothingWhateverTheOtherClassesDo() throws Exception {
+    List<JsonNode> objects =
+        render(
+            "storageClasses.scratch=null,storageClasses.reclaimPolicy=Retain,storageClasses.parameters.retention=7d,storageClasses.pools={ssd}");
+
+    assertThat(Stream.of("ext4", "scratch", "scratch-ssd"))
+        .map(name -> find(objects, "StorageClass", "kurve-" + name))
+        .map(one -> one.path("reclaimPolicy").asText() + " " + one.at("/parameters/retention").asText())
+        .containsExactly("Retain 7d", "Delete 0", "Delete 0");
+  }
+
+  @Test
   void onlyClassesOfBlockVolumesGetLimits() throws Exception {
     List<JsonNode> objects =
         render(
@@ -125,7 +137,7 @@ class ChartApiTest {
         .containsExactly("ssd", "hdd", "ssd", "ssd", "hdd");
     assertThat(objects)
         .filteredOn(one -> one.path("kind").asText().equals("StorageClass"))
-        .hasSize(16);
+        .hasSize(19);
     assertThat(helm("template " + RELEASE + " --set storageClasses.default=kurve-xfs-ssd").output())
         .contains("which the chart does not create");
   }

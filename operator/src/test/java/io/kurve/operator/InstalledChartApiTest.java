@@ -6,27 +6,27 @@ import static io.kurve.operator.Helm.succeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReview;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kurve.operator.cluster.TestApiServer;
-import io.kurve.operator.kubernetes.VolumeSnapshots;
-import com.fasterxml.jackson.databind.JsonNode;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.operator.cluster.TestApiServer;
 import io.kurve.operator.kubernetes.StorageProfiles;
+import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the operator can do with the permissions that the installed chart gives it. */
 @Tag("long")
@@ -98,7 +98,23 @@ class InstalledChartApiTest {
         .map(this::settings)
         .containsOnly("csi-clone: [ReadWriteMany] Block, " + ON_ONE_NODE);
     succeed("upgrade " + RELEASE + " " + values);
-    assertThat(settings("kurve-vm")).startsWith("csi-clone");
+    assertThat(List.of("kurve-vm", "kurve-scratch", "kurve-scratch-ssd"))
+        .allMatch(name -> settings(name).startsWith("csi-clone"));
+  }
+
+  @Test
+  void aScratchClassOfTheUserStays() throws Exception {
+    var own =
+        admin.resource(
+            "---\n{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: kurve-scratch}, provisioner: other.test}");
+    own.create();
+    try {
+      succeed("install " + RELEASE + INSTALL);
+
+      assertThat(own.get().getMetadata().getAnnotations()).isEmpty();
+    } finally {
+      own.delete();
+    }
   }
 
   @Test
@@ -127,7 +143,9 @@ class InstalledChartApiTest {
 
     profiles.reconcile();
 
-    assertThat(List.of("kurve-vm", "kurve-ext4", "kurve-xfs", "kurve-block", "kurve-shared", "foreign"))
+    assertThat(
+            List.of(
+                "kurve-vm", "kurve-ext4", "kurve-xfs", "kurve-block", "kurve-shared", "foreign"))
         .map(this::settings)
         .containsExactly(
             "csi-clone: [ReadWriteMany] Block, " + ON_ONE_NODE,
@@ -177,7 +195,8 @@ class InstalledChartApiTest {
             .path("spec");
     return spec.path("claimPropertySets")
         .valueStream()
-        .map(kind -> "[" + kind.at("/accessModes/0").asText() + "] " + kind.path("volumeMode").asText())
+        .map(kind ->
+            "[" + kind.at("/accessModes/0").asText() + "] " + kind.path("volumeMode").asText())
         .collect(Collectors.joining(", ", spec.path("cloneStrategy").asText("unset") + ": ", ""));
   }
 
@@ -201,6 +220,12 @@ class InstalledChartApiTest {
             .endResourceAttributes()
             .endSpec()
             .build();
-    return operator.authorization().v1().selfSubjectAccessReview().create(review).getStatus().getAllowed();
+    return operator
+        .authorization()
+        .v1()
+        .selfSubjectAccessReview()
+        .create(review)
+        .getStatus()
+        .getAllowed();
   }
 }
