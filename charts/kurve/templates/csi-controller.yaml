@@ -122,5 +122,6 @@ spec:
           {{- include "kurve.restrictedContainer" $ | nindent 10 }}
         {{- end }}
       volumes:
-        - {name: socket, emptyDir: {}}
+        # The Cluster Autoscaler never removes a node whose pods have an emptyDir on disk.
+        - {name: socket, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
         {{- include "kurve.driverVolumes" (list "kurve-clusters" "kurve-clusters-admin") | nindent 8 }}

@@ -21,6 +21,9 @@
 {{- $required := dict "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" $terms) }}
 {{- $values = mergeOverwrite $values (dict "affinity" (dict "nodeAffinity" $required)) }}
 
+{{- /* The Cluster Autoscaler would evict the plug-in just when it must unstage the applications' volumes. */}}
+{{- $_ := set $values "annotations" (merge dict ($values.annotations | default dict) (dict "cluster-autoscaler.kubernetes.io/enable-ds-eviction" "false")) }}
+
 {{- $_ := set $values "tolerations" (dig "tolerations" (list (dict "operator" "Exists")) $values) }}
 {{- /* A node that returns after a failover needs the plug-in to clean up. */}}
 {{- $unresponsive := dict "key" "kurve.io/unresponsive" "operator" "Exists" "effect" "NoSchedule" }}

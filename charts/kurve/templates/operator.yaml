@@ -58,7 +58,8 @@ kind: Role
 metadata: {name: kurve-operator, namespace: {{ .Release.Namespace }}}
 rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, list, create, update, patch, delete]}
-  - {apiGroups: [""], resources: [pods], verbs: [watch]}
+  # A keeper outlives upgrades, so the operator annotates its running pod.
+  - {apiGroups: [""], resources: [pods], verbs: [watch, patch]}
   # Only an event says why Kubernetes refuses to create a pod.
   - {apiGroups: [""], resources: [events], verbs: [list]}
   # A preflight check starts a pod on each node, and reads its log.

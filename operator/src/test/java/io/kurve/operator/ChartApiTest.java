@@ -52,6 +52,21 @@ class ChartApiTest {
   }
 
   @Test
+  void theClusterAutoscalerCanRemoveANodeAndLeavesItsPlugInRunning() throws Exception {
+    List<JsonNode> objects = render("csi.node.annotations=null");
+
+    assertThat(objects.stream().flatMap(object -> object.findValues("emptyDir").stream()))
+        .map(folder -> folder.path("medium").asText())
+        .containsOnly("Memory");
+    assertThat(
+            find(objects, "DaemonSet", "kurve-csi-node")
+                .at("/spec/template/metadata/annotations")
+                .path("cluster-autoscaler.kubernetes.io/enable-ds-eviction")
+                .textValue())
+        .isEqualTo("false");
+  }
+
+  @Test
   void logsAndTracesAreSetInAConfigMapAndChangeNoPod() throws Exception {
     List<JsonNode> plain = render("image=k:1");
     List<JsonNode> set =
@@ -108,7 +123,8 @@ class ChartApiTest {
 
     assertThat(Stream.of("ext4", "scratch", "scratch-ssd"))
         .map(name -> find(objects, "StorageClass", "kurve-" + name))
-        .map(one -> one.path("reclaimPolicy").asText() + " " + one.at("/parameters/retention").asText())
+        .map(one ->
+            one.path("reclaimPolicy").asText() + " " + one.at("/parameters/retention").asText())
         .containsExactly("Retain 7d", "Delete 0", "Delete 0");
   }
 

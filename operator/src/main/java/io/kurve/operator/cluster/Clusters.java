@@ -319,7 +319,7 @@ public final class Clusters {
             reconciliation.id(),
             Pages.all(context.client().resources(KurveDisk.class)));
     owned.apply(DaemonSet.class, reconciliation.manifests().diskAgents(folder.forAgents()));
-    owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
+    Keepers.apply(reconciliation);
     RetainedMasterKeys keys = new RetainedMasterKeys(context, secret, reconciliation.spec());
     keys.save();
     report.find(

@@ -20,6 +20,29 @@ import org.junit.jupiter.api.Test;
 class NodesApiTest extends WorldFixture {
 
   @Test
+  void theAutoscalerEvictsNoPodOfTheNodeAndAnEarlierKeeperIsNotRestartedForThat() {
+    world.admission =
+        pod -> {
+          if (pod.getMetadata().getName().contains("keeper")) {
+            pod.getMetadata().getAnnotations().remove(Keepers.AUTOSCALER_EVICTS);
+          }
+        };
+    world.forbidden = request -> request.matches("PATCH .*/pods/.*");
+    ready();
+    List<String> before = world.podUids();
+
+    world.forbidden = _ -> false;
+    world.passes(1);
+
+    assertThat(world.podUids()).isEqualTo(before);
+    assertThat(List.of(PodRole.KEEPER, PodRole.VOLUME_HOST, PodRole.DISK_AGENT))
+        .flatMap(world::pods)
+        .map(pod -> pod.getMetadata().getAnnotations().get(Keepers.AUTOSCALER_EVICTS))
+        .hasSize(9)
+        .containsOnly("false");
+  }
+
+  @Test
   void aDeletedNodeIsRebuiltOnlyWithAMajorityAndLosesNothingWhenItReturns() {
     ready();
     leave(2);
