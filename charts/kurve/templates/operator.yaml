@@ -11,7 +11,7 @@ rules:
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, create, update, patch, delete]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list]}
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list]}
-  - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list]}
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses, csidrivers], verbs: [get, list]}
   - {apiGroups: [""], resources: [events], verbs: [get, create]}
   # KubeVirt's importer learns from a StorageProfile which claims a class serves.
   - {apiGroups: [cdi.kubevirt.io], resources: [storageprofiles], verbs: [list, create, update]}

@@ -4,12 +4,14 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Taint;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
+import io.kurve.operator.kubernetes.CloudProvider;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.SpotLabels;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What Kubernetes knows about a node.
@@ -30,11 +32,12 @@ record NodeSummary(
     Hosting hosting) {
 
   /**
-   * @param diskClass the StorageClass of the node's cloud; empty outside a cloud
+   * @param diskClass the StorageClass of the cloud's block volumes; empty if none has a driver
    */
-  record Hosting(Optional<String> diskClass, String zone, boolean spot) {}
+  record Hosting(Optional<CloudProvider> cloud, Optional<String> diskClass, String zone, boolean spot) {}
 
-  static NodeSummary of(Node node, List<StorageClass> classes) {
+  static NodeSummary of(Node node, List<StorageClass> classes, Set<String> drivers) {
+    Optional<CloudProvider> cloud = CloudProvider.of(node);
     Map<String, String> labels = node.getMetadata().getLabels();
     return new NodeSummary(
         Owned.name(node),
@@ -55,7 +58,8 @@ record NodeSummary(
             .filter(key -> !key.startsWith("node.kubernetes.io/") && !key.startsWith("kurve.io/"))
             .toList(),
         new Hosting(
-            CloudProvider.diskClass(node, classes),
+            cloud,
+ cloud.flatMap(known -> known.diskClass(classes, drivers)),
             Owned.label(node, "topology.kubernetes.io/zone"),
             SpotLabels.unselected(node, Map.of()).isPresent()));
   }

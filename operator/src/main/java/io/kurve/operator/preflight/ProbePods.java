@@ -2,6 +2,7 @@ package io.kurve.operator.preflight;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.storage.CSIDriver;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,6 +79,10 @@ public final class ProbePods implements Surveyor {
     try {
       DaemonSet plugin = nodePlugin();
       List<StorageClass> classes = Pages.all(client.resources(StorageClass.class));
+      Set<String> drivers =
+          Pages.stream(client.resources(CSIDriver.class))
+              .map(Owned::name)
+              .collect(Collectors.toSet());
       return new Survey(
           plugin.getSpec().getTemplate().getSpec().getVolumes().stream()
               .filter(volume -> volume.getName().equals("kubelet"))
@@ -88,7 +94,7 @@ public final class ProbePods implements Surveyor {
               .toList(),
           probe(
               Pages.stream(client.nodes(), NODES_PER_PAGE)
-                  .map(node -> NodeSummary.of(node, classes))
+                  .map(node -> NodeSummary.of(node, classes, drivers))
                   .toList(),
               plugin,
               timeout));

@@ -26,6 +26,7 @@ record Problem(Code code, String text, String remedy) {
     MOUNT_NOT_SHARED(Severity.ERROR),
     STATE_FOLDER_UNUSABLE(Severity.ERROR),
     NO_STORAGE(Severity.ERROR),
+    NO_DISK_CLASS(Severity.ERROR),
     POD_REFUSED(Severity.ERROR),
     IMAGE_UNAVAILABLE(Severity.ERROR),
     NODE_DOWN(Severity.UNCHECKED),

@@ -3,6 +3,7 @@ package io.kurve.operator.preflight;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
+import io.kurve.operator.kubernetes.CloudProvider;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -53,14 +54,23 @@ final class Proposal {
   }
 
   /** Empty unless all storage nodes are in the same cloud. */
+  private Optional<CloudProvider> cloud() {
+    List<Optional<CloudProvider>> clouds =
+        nodes.stream().map(one -> one.node().hosting().cloud()).distinct().toList();
+    return clouds.size() == 1 ? clouds.getFirst() : Optional.empty();
+  }
+
   private Optional<String> cloudClass() {
-    List<Optional<String>> classes =
-        nodes.stream().map(one -> one.node().hosting().diskClass()).distinct().toList();
-    return classes.size() == 1 ? classes.getFirst() : Optional.empty();
+    return cloud().flatMap(_ -> nodes.getFirst().node().hosting().diskClass());
+  }
+
+  /** A folder is no way out, because a node upgrade would destroy it. */
+  private boolean lacksClass() {
+    return needsClaims() && cloudClass().isEmpty();
   }
 
   private boolean needsClaims() {
-    return lacksDisks() && cloudClass().isPresent();
+    return lacksDisks() && cloud().isPresent();
   }
 
   private boolean needsFolder() {
@@ -127,6 +137,13 @@ final class Proposal {
                   + String.join(", ", clusters)
                   + " exists, so any proposal is for a further cluster",
               "to add disks instead, copy their selectors into the existing cluster"));
+    } else if (lacksClass()) {
+      problems.add(
+          Problem.Code.NO_DISK_CLASS.problem(
+              "too few nodes have an empty disk, and no StorageClass of the cloud's block volumes has an installed driver",
+              "install the CSI driver "
+                  + cloud().orElseThrow().usualDriver()
+                  + " with a StorageClass, or add disks; then run the check again"));
     } else if (!maySuffice(nodesWithStorage())) {
       problems.add(
           Problem.Code.NO_STORAGE.problem(
@@ -146,7 +163,7 @@ final class Proposal {
   }
 
   Optional<String> manifest() {
-    if (nodesWithStorage() == 0 || !maySuffice(nodesWithStorage())) {
+    if (lacksClass() || nodesWithStorage() == 0 || !maySuffice(nodesWithStorage())) {
       return Optional.empty();
     }
     List<String> lines = new ArrayList<>();
@@ -243,7 +260,7 @@ final class Proposal {
     lines.add(
         "  # Kurve FORMATS the empty disks with these names, on any node. Remove those that it must not use.");
     lines.add(margin + "chunkservers:");
-    if (cloudClass().isPresent()) {
+    if (cloud().isPresent()) {
       lines.add(
           "    maxNodes: %d # nodes that an autoscaler adds store no data"
               .formatted(Math.max(replicas(), nodesWithDisks.size())));

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /** An assessment for people. */
 final class TextReport {
   static final String NO_PROPOSAL =
-      "No KurveCluster is proposed: too few nodes have an empty disk or enough free space.\n";
+      "No KurveCluster is proposed: too few nodes have an empty disk or other suitable storage.\n";
 
   private static final int MAX_NAMED_NODES = 10;
 

@@ -24,10 +24,19 @@ import io.kurve.core.metadata.NodeFacts.KernelModule;
 import io.kurve.core.metadata.NodeFacts.ModuleState;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class AssessmentTest {
+  private static final List<StorageClass> EKS_CLASSES =
+      List.of(
+          storageClass("auto", "ebs.csi.eks.amazonaws.com"),
+          storageClass("efs", "efs.csi.aws.com"),
+          storageClass("gp2", "kubernetes.io/aws-ebs"));
+
   private static Assessment assess(NodeResult... nodes) {
     return Assessment.of(survey(nodes));
   }
@@ -106,7 +115,8 @@ final class AssessmentTest {
                     status: {allocatable: {memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
                     """,
                     Node.class),
-            List.of());
+            List.of(),
+            Set.of());
     Assessment found =
         assess(
             node("a"),
@@ -210,7 +220,46 @@ final class AssessmentTest {
         .contains(Problem.Code.SPOT_NODE, Problem.Code.NO_REDUNDANCY);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "ebs.csi.aws.com, gp2",
+    "ebs.csi.eks.amazonaws.com, auto",
+  })
+  void onlyAClassWhoseDriverExistsIsProposed(String driver, String proposed) {
+    JsonNode spec = spec(assess(cloudNode("a", "", EKS_CLASSES, driver)));
+
+    assertThat(spec.findValuesAsText("storageClassName")).containsExactly(proposed, proposed);
+  }
+
+  @Test
+  void aCloudWithoutADriverGetsNeitherClaimsNorAFolder() {
+    NodeResult node = cloudNode("a", "", EKS_CLASSES, "efs.csi.aws.com");
+
+    assertThat(assess(node).manifest()).isEmpty();
+    assertThat(codes(assess(node))).contains("NO_DISK_CLASS");
+    assertThat(TextReport.of(assess(node))).contains("install the CSI driver ebs.csi.aws.com");
+    Assessment withDisk = assess(new NodeResult.Checked(node.node(), facts(80, disk("x"))));
+    assertThat(withDisk.exit()).isEqualTo(ExitCode.OK);
+    assertThat(spec(withDisk).at("/chunkservers/maxNodes").asInt()).isEqualTo(1);
+  }
+
   private static NodeResult cloudNode(String zone, String capacityType) {
+    return cloudNode(
+        zone, capacityType, List.of(storageClass("fast", "ebs.csi.aws.com")), "ebs.csi.aws.com");
+  }
+
+  private static StorageClass storageClass(String name, String provisioner) {
+    return new StorageClass()
+        .edit()
+        .withNewMetadata()
+        .withName(name)
+        .endMetadata()
+        .withProvisioner(provisioner)
+        .build();
+  }
+
+  private static NodeResult cloudNode(
+      String zone, String capacityType, List<StorageClass> classes, String driver) {
     Node node =
         new KubernetesSerialization()
             .unmarshal(
@@ -221,14 +270,6 @@ final class AssessmentTest {
                 """
                     .formatted(zone, capacityType),
                 Node.class);
-    StorageClass fast =
-        new StorageClass()
-            .edit()
-            .withNewMetadata()
-            .withName("fast")
-            .endMetadata()
-            .withProvisioner("ebs.csi.aws.com")
-            .build();
-    return new NodeResult.Checked(NodeSummary.of(node, List.of(fast)), Surveys.facts(80));
+    return new NodeResult.Checked(NodeSummary.of(node, classes, Set.of(driver)), Surveys.facts(80));
   }
 }

@@ -18,7 +18,7 @@ final class Surveys {
   static final String KUBELET = "/var/lib/kubelet";
 
   static final NodeSummary.Hosting ON_PREMISES =
-      new NodeSummary.Hosting(Optional.empty(), "", false);
+      new NodeSummary.Hosting(Optional.empty(), Optional.empty(), "", false);
 
   private Surveys() {}
 
