@@ -36,6 +36,7 @@ final class JsonReport {
   private static void node(ObjectNode json, NodeResult result) {
     json.put("name", result.node().name())
         .put("kernel", result.node().kernel())
+        .put("cpuMillicores", result.node().cpuMillicores())
         .put("memoryBytes", result.node().memoryBytes())
         .put("checked", result instanceof NodeResult.Checked);
     if (result instanceof NodeResult.Checked(_, NodeFacts facts)) {

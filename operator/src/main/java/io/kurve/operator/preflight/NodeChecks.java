@@ -18,6 +18,14 @@ final class NodeChecks {
   private static final ByteSize STORAGE_NODE_MEMORY = new ByteSize(2560L << 20);
 
   private static final ByteSize OTHER_NODE_MEMORY = new ByteSize(824L << 20);
+
+  /**
+   * The node's own pods as in docs/start/production.md, an operator and a CSI controller. A storage
+   * node has one disk, and also a metaserver.
+   */
+  private static final long STORAGE_NODE_MILLICORES = 1010;
+
+  private static final long OTHER_NODE_MILLICORES = 440;
   private static final Set<String> REQUIRED_MODULES = Set.of("fuse", "loop");
   private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs", "rootfs");
 
@@ -82,6 +90,13 @@ final class NodeChecks {
           Problem.Code.LOW_MEMORY,
           "Kurve's pods request about " + needed + ", which is more memory than the node offers",
           "add memory; see docs/start/sizing.md");
+    }
+    long millicores = node.isForStorage() ? STORAGE_NODE_MILLICORES : OTHER_NODE_MILLICORES;
+    if (node.cpuMillicores() < millicores) {
+      add(
+          Problem.Code.LOW_CPU,
+          "Kurve's pods request about " + millicores + "m, which is more CPU than the node offers",
+          "use nodes with more cores; see docs/start/production.md");
     }
     if (!node.taints().isEmpty()) {
       add(

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.kurve.operator.kubernetes.CloudProvider;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.SpotLabels;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.Set;
 /**
  * What Kubernetes knows about a node.
  *
+ * @param cpuMillicores allocatable to pods
  * @param memoryBytes allocatable to pods
  * @param supported false for Windows and Fargate nodes, where Kurve runs nothing
  * @param taints the keys of those that keep chunkservers away and do not pass with an outage or a
@@ -24,6 +26,7 @@ import java.util.Set;
 record NodeSummary(
     String name,
     String kernel,
+    long cpuMillicores,
     long memoryBytes,
     boolean supported,
     boolean ready,
@@ -34,7 +37,8 @@ record NodeSummary(
   /**
    * @param diskClass the StorageClass of the cloud's block volumes; empty if none has a driver
    */
-  record Hosting(Optional<CloudProvider> cloud, Optional<String> diskClass, String zone, boolean spot) {}
+  record Hosting(
+      Optional<CloudProvider> cloud, Optional<String> diskClass, String zone, boolean spot) {}
 
   static NodeSummary of(Node node, List<StorageClass> classes, Set<String> drivers) {
     Optional<CloudProvider> cloud = CloudProvider.of(node);
@@ -44,9 +48,8 @@ record NodeSummary(
         Optional.ofNullable(node.getStatus().getNodeInfo())
             .map(info -> info.getKernelVersion())
             .orElse(""),
-        Quantity.getAmountInBytes(
-                node.getStatus().getAllocatable().getOrDefault("memory", new Quantity("0")))
-            .longValue(),
+        allocatable(node, "cpu").movePointRight(3).longValue(),
+        allocatable(node, "memory").longValue(),
         labels.getOrDefault("kubernetes.io/os", "linux").equals("linux")
             && !"fargate".equals(labels.get("eks.amazonaws.com/compute-type")),
         node.getStatus().getConditions().stream()
@@ -59,9 +62,16 @@ record NodeSummary(
             .toList(),
         new Hosting(
             cloud,
- cloud.flatMap(known -> known.diskClass(classes, drivers)),
+            cloud.flatMap(known -> known.diskClass(classes, drivers)),
             Owned.label(node, "topology.kubernetes.io/zone"),
             SpotLabels.unselected(node, Map.of()).isPresent()));
+  }
+
+  private static BigDecimal allocatable(Node node, String resource) {
+    return node.getStatus()
+        .getAllocatable()
+        .getOrDefault(resource, new Quantity("0"))
+        .getNumericalAmount();
   }
 
   /** Whether a KurveCluster without tolerations stores data here, once the node is up. */

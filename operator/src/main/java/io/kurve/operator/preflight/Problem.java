@@ -34,6 +34,7 @@ record Problem(Code code, String text, String remedy) {
     KUBELET_DIR_UNKNOWN(Severity.WARNING),
     NO_WRITE_BACK_LIMIT(Severity.WARNING),
     FILE_SYSTEM_MISSING(Severity.WARNING),
+    LOW_CPU(Severity.WARNING),
     LOW_MEMORY(Severity.WARNING),
     NODE_UNSUPPORTED(Severity.WARNING),
     NODE_TAINTED(Severity.WARNING),

@@ -63,6 +63,7 @@ final class TextReport {
     return node.name()
         + "\n"
         + row("kernel", node.kernel())
+        + row("cpu", node.cpuMillicores() + "m allocatable")
         + row("memory", new ByteSize(node.memoryBytes()) + " allocatable")
         + details
         + "\n";

@@ -112,7 +112,7 @@ final class AssessmentTest {
                     kind: Node
                     metadata: {name: c}
                     spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}
-                    status: {allocatable: {memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
+                    status: {allocatable: {cpu: '2', memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
                     """,
                     Node.class),
             List.of(),
@@ -130,7 +130,7 @@ final class AssessmentTest {
   @Test
   void taintedAndWindowsNodesStoreNothing() {
     NodeSummary windows =
-        new NodeSummary("w", "10.0", 0, false, true, false, List.of(), Surveys.ON_PREMISES);
+        new NodeSummary("w", "10.0", 0, 0, false, true, false, List.of(), Surveys.ON_PREMISES);
     Assessment found =
         assess(
             node("a", disk("x")),
@@ -149,7 +149,15 @@ final class AssessmentTest {
             node("a"),
             new NodeResult.Checked(
                 new NodeSummary(
-                    "b", "5.4.0", 1L << 30, true, true, false, List.of(), Surveys.ON_PREMISES),
+                    "b",
+                    "5.4.0",
+                    4000,
+                    1L << 30,
+                    true,
+                    true,
+                    false,
+                    List.of(),
+                    Surveys.ON_PREMISES),
                 new NodeFacts(
                     List.of(
                         new KernelModule("fuse", ModuleState.MISSING),
@@ -171,6 +179,31 @@ final class AssessmentTest {
     assertThat(TextReport.of(found))
         .contains("give all kubelets the same --root-dir", "remount,rw /sys");
     assertThat(found.exit()).isEqualTo(ExitCode.UNSUPPORTED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "940m, PreferNoSchedule, true",
+    "1930m, PreferNoSchedule, false",
+    "2, PreferNoSchedule, false",
+    "940m, NoSchedule, false",
+    "0.4, NoSchedule, true"
+  })
+  void aNodeNeedsTheCpuThatItsPodsRequest(String cpu, String taintEffect, boolean warned) {
+    Node node =
+        new KubernetesSerialization()
+            .unmarshal(
+                """
+                metadata: {name: a}
+                spec: {taints: [{key: gpu, effect: %s}]}
+                status: {allocatable: {cpu: '%s', memory: 8Gi}}
+                """
+                    .formatted(taintEffect, cpu),
+                Node.class);
+    Assessment found =
+        assess(new NodeResult.Checked(NodeSummary.of(node, List.of(), Set.of()), facts(80)));
+
+    assertThat(codes(found).contains("LOW_CPU")).isEqualTo(warned);
   }
 
   @Test

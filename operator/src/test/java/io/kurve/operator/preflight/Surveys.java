@@ -28,7 +28,7 @@ final class Surveys {
 
   static NodeSummary summary(String name, String... taints) {
     return new NodeSummary(
-        name, "6.8.0", 8L << 30, true, true, false, List.of(taints), ON_PREMISES);
+        name, "6.8.0", 4000, 8L << 30, true, true, false, List.of(taints), ON_PREMISES);
   }
 
   static Folder folder(String path, long freeGib) {
