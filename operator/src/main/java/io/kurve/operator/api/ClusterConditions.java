@@ -13,6 +13,7 @@ public final class ClusterConditions {
   public static final String MASTER_KEYS_READY = "MasterKeysReady";
   public static final String MESH_MATCHES = "MeshMatches";
   public static final String METASERVERS_READY = "MetaserversReady";
+  public static final String NODE_UPGRADES_SAFE = "NodeUpgradesSafe";
   public static final String OBJECT_STORES_READY = "ObjectStoresReady";
   public static final String PODS_READY = "PodsReady";
   public static final String POLICY_APPLIED = "PolicyApplied";

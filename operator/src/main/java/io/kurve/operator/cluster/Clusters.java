@@ -36,7 +36,6 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
-import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Quantities;
 import io.kurve.operator.kubernetes.Templates;
 import io.kurve.operator.pool.PoolObjects;
@@ -441,6 +440,7 @@ public final class Clusters {
     report.find(ClusterConditions.METASTORE_READY, servers.seenThroughMds(etcd, ready));
     report.find(ClusterConditions.HEALTHY, Verdicts.healthy(ready, metaservers, status, own));
     report.find(ClusterConditions.KERNELS_SUPPORTED, Kernels.of(reconciliation));
+    registered.ifPresent(known -> DrainLimits.check(reconciliation, own, known, report));
     report.versions = Verdicts.versions(reconciliation);
     report.problems = status.map(Verdicts::problems).orElse(List.of());
     version.ifPresent(known -> {

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  */
 public final class AbsenceTimers {
   /** A kubelet that is restarted registers its Node again within this time. */
-  private static final Duration GRACE = Duration.ofMinutes(1);
+  public static final Duration GRACE = Duration.ofMinutes(1);
 
   private final Map<String, Instant> since = new HashMap<>();
 

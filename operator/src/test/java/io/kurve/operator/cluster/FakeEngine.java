@@ -149,6 +149,7 @@ public final class FakeEngine implements Engine {
   Runnable beforePermit = () -> {};
   StopAnswer permit = new StopAnswer.Permitted(Duration.ofMinutes(10));
   VolumePolicy policy = VolumePolicy.STANDARD;
+  long usedBytesPerDisk;
   RebuildLimits limits = RebuildLimits.NONE;
   ScrubPolicy scrubPolicy = ScrubPolicy.STANDARD;
   List<ClusterInspection.Reason> scrubProblems = List.of();
@@ -346,6 +347,7 @@ public final class FakeEngine implements Engine {
         policy = ((PolicyChange) arguments[0]).of(policy);
         yield policy;
       }
+      case "rebuildLimits" -> limits;
       case "changeRebuildLimits" -> {
         limits = ((RebuildLimits.Change) arguments[0]).of(limits);
         yield limits;
@@ -643,7 +645,7 @@ public final class FakeEngine implements Engine {
         offline.contains(name) || emptied.contains(store) ? DiskState.OFFLINE : DiskState.ONLINE,
         new Addresses(nowhere, nowhere, nowhere),
         0,
-        0,
+        usedBytesPerDisk,
         emptied.contains(store) ? 0 : 16,
         0,
         Instant.EPOCH,

@@ -20,6 +20,23 @@ import org.junit.jupiter.api.Test;
 class NodesApiTest extends WorldFixture {
 
   @Test
+  void onlyInACloudDoFullLocalDisksWarnOfNodeUpgrades() {
+    world.engine.usedBytesPerDisk = 56L << 30;
+    ready();
+    assertThat(world.cluster().getStatus().conditions())
+        .noneMatch(one -> one.type().equals(ClusterConditions.NODE_UPGRADES_SAFE));
+
+    world.patch(Node.class, world.node(2), "{'spec':{'providerID':'gce://project/zone/two'}}");
+    world.settle();
+    assertThat(world.condition(ClusterConditions.NODE_UPGRADES_SAFE).message())
+        .contains("disks of " + world.node(2) + " hold more", "GKE");
+
+    world.engine.usedBytesPerDisk = 55L << 30;
+    world.settle();
+    assertThat(world.condition(ClusterConditions.NODE_UPGRADES_SAFE).holds()).isTrue();
+  }
+
+  @Test
   void theAutoscalerEvictsNoPodOfTheNodeAndAnEarlierKeeperIsNotRestartedForThat() {
     world.admission =
         pod -> {

@@ -13,6 +13,9 @@ public record RebuildLimits(long bytesPerSecond, int moves) {
   public static final long MAX_BYTES_PER_SECOND = 1L << 40;
   public static final int MAX_MOVES = 10_000;
 
+  /** What a disk receives however busy the clients are, unless the limit is lower. */
+  public static final long BYTES_PER_SECOND_UNDER_LOAD = 16L << 20;
+
   public static final RebuildLimits NONE = new RebuildLimits(0, 0);
 
   /**

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.rebuild;
 
+import io.kurve.core.metadata.RebuildLimits;
 import java.time.Duration;
 import java.util.List;
 
@@ -21,7 +22,7 @@ final class RebuildRate {
   static final long UNLIMITED = 1L << 40;
 
   /** Clients that are slow for another reason must not stop a rebuild. */
-  static final long FLOOR = 16L << 20;
+  static final long FLOOR = RebuildLimits.BYTES_PER_SECOND_UNDER_LOAD;
 
   private static final long START = 32L << 20;
   private static final long IDLE_NANOS = Duration.ofSeconds(5).toNanos();
