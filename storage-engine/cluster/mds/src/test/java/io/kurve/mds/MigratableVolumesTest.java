@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
@@ -17,16 +18,100 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The disks of virtual machines, which two hosts attach during a live migration. */
 class MigratableVolumesTest {
+  private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
+
   private final TestCluster cluster = TestCluster.started(3, 3);
   private final Volume disk = create("disk", 512, true);
+  private final Set<String> paused = new HashSet<>();
   private int requests;
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2, 9, 11})
+  void rule65ASecondHostFencesAPausedHolder(int secondsSincePause) {
+    attachAndPause("a");
+    cluster.run(Duration.ofSeconds(secondsSincePause));
+
+    Opened second = cluster.await(open("b"));
+
+    assertIsOnlyWriter(second);
+  }
+
+  @Test
+  void rule65AnElectionDoesNotMakeAPausedHolderLookAlive() {
+    attachAndPause("a");
+    cluster.run(Duration.ofSeconds(11));
+    cluster.killMdsAndRestart();
+
+    assertIsOnlyWriter(cluster.await(open("b")));
+  }
+
+  @Test
+  void rule65AThirdHostFencesBothPausedHolders() {
+    attachAndPause("a");
+    cluster.run(Duration.ofSeconds(1));
+    paused.clear();
+    cluster.await(open("b"));
+    paused.add("a");
+    cluster.run(Duration.ofSeconds(7));
+    paused.add("b");
+    cluster.run(Duration.ofSeconds(4));
+
+    assertIsOnlyWriter(cluster.await(open("c")));
+  }
+
+  @Test
+  void rule65ATakeoverFencesALiveHolderAtOnce() {
+    Opened first = cluster.await(open("a"));
+    mapFirstSegment(first);
+
+    assertIsOnlyWriter(cluster.await(open("b", TakeOver.from(Set.of(first.attachment())))));
+  }
+
+  @Test
+  void rule65AnOpenThatMayFenceNobodyIsRefusedBesideAPausedHolder() {
+    attachAndPause("a");
+
+    assertThat(cluster.refusal(open("b", TakeOver.FROM_NOBODY)).code())
+        .isEqualTo(ErrorCode.ATTACHED_ELSEWHERE);
+    assertThat(holders()).containsExactly("a");
+  }
+
+  @Test
+  void aMigrationsTargetAttachesAtTheSourcesNextRenewal() {
+    cluster.await(open("a"));
+
+    CompletableFuture<Opened> target = open("b").toCompletableFuture();
+    cluster.run(RENEWAL_INTERVAL.plusMillis(200));
+
+    assertThat(target).isCompleted();
+    assertThat(holders()).containsExactly("a", "b");
+  }
+
+  @Test
+  void waitingOpensLeaveCapacityForRenewals() {
+    cluster.await(open("a"));
+
+    for (int i = 0; i < 5000; i++) {
+      var _ = metadata().open("disk", "b", "same", AccessMode.SHARED, TakeOver.FROM_THE_SILENT);
+      cluster.run(Duration.ZERO);
+    }
+    cluster.run(RENEWAL_INTERVAL.plusMillis(200));
+
+    assertThat(holders()).containsExactly("a", "b");
+  }
 
   @Test
   void aThirdHostAttachesOnlyAfterOneHasDetached() {
@@ -45,9 +130,9 @@ class MigratableVolumesTest {
   @Test
   void aThirdHostReplacesOnlyTheHostWhoseLeaseHasExpired() {
     cluster.await(open("a"));
-    Opened target = cluster.await(open("b"));
+    cluster.await(open("b"));
+    paused.add("a");
     cluster.run(Duration.ofSeconds(11));
-    cluster.await(metadata().renew("b", List.of(target.attachment())));
 
     cluster.await(open("c"));
 
@@ -112,8 +197,47 @@ class MigratableVolumesTest {
   }
 
   private CompletionStage<Opened> open(String host) {
+    return open(host, TakeOver.FROM_THE_SILENT);
+  }
+
+  /** The host then renews its lease, unless it is paused. */
+  private CompletionStage<Opened> open(String host, TakeOver takeOver) {
     return metadata()
-        .open("disk", host, "r" + ++requests, AccessMode.SHARED, TakeOver.FROM_THE_SILENT);
+        .open("disk", host, "r" + ++requests, AccessMode.SHARED, takeOver)
+        .thenApply(opened -> {
+          renewLater(host, opened.attachment());
+          return opened;
+        });
+  }
+
+  private void renewLater(String host, AttachmentId attachment) {
+    var _ =
+        cluster.loop.schedule(
+            RENEWAL_INTERVAL,
+            () -> {
+              if (!paused.contains(host)) {
+                var _ = metadata().renew(host, List.of(attachment));
+              }
+              renewLater(host, attachment);
+            });
+  }
+
+  private void attachAndPause(String host) {
+    mapFirstSegment(cluster.await(open(host)));
+    paused.add(host);
+  }
+
+  private void mapFirstSegment(Opened opened) {
+    cluster.await(metadata().segment(disk.id(), opened.attachment(), 0, true));
+  }
+
+  private void assertIsOnlyWriter(Opened opened) {
+    assertThat(
+            cluster.chunkservers.copysets.values().stream()
+                .flatMap(copyset -> Stream.ofNullable(copyset.grants.get(disk.id()))))
+        .isNotEmpty()
+        .allSatisfy(grant -> assertThat(grant.admitted()).containsExactly(opened.attachment()));
+    assertThat(holders()).hasSize(1);
   }
 
   private CompletionStage<?> publish(String host) {

@@ -6,11 +6,13 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.unit.Moment;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -22,16 +24,26 @@ public final class TakingOver {
 
   private TakingOver() {}
 
-  public static Set<AttachmentId> holders(
-      VolumeAdmin volumes, String volume, Predicate<Attachment> which, Consumer<String> progress) {
+  /**
+   * Attaches the volume in place of its present holders.
+   *
+   * @param attach asks the volume host, with the attachments that are to be fenced
+   */
+  public static AttachedDevice attach(
+      VolumeAdmin volumes,
+      String volume,
+      Predicate<Attachment> which,
+      Consumer<String> progress,
+      Function<Set<AttachmentId>, AttachedDevice> attach) {
     VolumeUse use = Connections.await(volumes.info(volume), LIMIT, "the MDS");
-    if (use.volume().shared()) {
+    if (use.volume().shared() && !use.volume().isMigratable()) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           "volume "
               + volume
               + " is shared: several hosts can attach it at once, so it can't be taken over",
-          "attach it without --take-over");
+          "attach it without --take-over; fence a dead host with `kurve volume detach %s --force --host HOST`"
+              .formatted(volume));
     }
     Set<AttachmentId> holders = new TreeSet<>();
     use.attachments().stream()
@@ -49,6 +61,16 @@ public final class TakingOver {
                   + ") ...");
           holders.add(holder.id());
         });
-    return holders;
+    AttachedDevice device = attach.apply(holders);
+    if (use.volume().isMigratable()) {
+      // A migration's target has the volume already, so its host opens nothing and fences nobody.
+      boolean _ =
+          Fencing.fence(
+              volumes,
+              volume,
+              held -> holders.contains(held.id()) && !held.id().equals(device.attachment()),
+              progress);
+    }
+    return device;
   }
 }

@@ -511,6 +511,19 @@ class CommandLineTest extends CommandLineFixture {
   }
 
   @Test
+  void rule65ATakeOverOnAMigrationsTargetFencesTheSource() throws IOException {
+    String socket = Files.createFile(folder.resolve("s")).toString();
+    cluster("volume", "create", "v", "--size", "1GiB", "--migratable");
+    fake.attached("v", "source");
+    fake.lastAttachment = FakeConnections.DEVICE_ATTACHMENT - 1;
+    fake.attached("v", "target");
+
+    assertThat(cluster("volume", "attach", "v", "--socket", socket, "--take-over")).isZero();
+
+    assertThat(fake.attachments).map(held -> held.host()).containsExactly("target");
+  }
+
+  @Test
   void attachingNeedsAPlayground() {
     assertThat(cluster("volume", "attach", "v")).isEqualTo(3);
     assertThat(said()).contains("is not a playground").contains("--socket");

@@ -54,6 +54,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An MDS in memory behind the connections of a command. */
 final class FakeConnections implements Connections, Connections.Cluster {
+  /** The attachment of every device that the volume host returns. */
+  static final int DEVICE_ATTACHMENT = 99;
+
   private final FakePools pools = new FakePools();
   static final Instant SINCE = Instant.parse("2026-11-01T10:00:00Z");
 
@@ -88,7 +91,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
   Runnable beforeOpen = () -> {};
 
   @Nullable FakeVolume opened;
-  private long lastAttachment;
+  long lastAttachment;
   private long lastVolume;
 
   /** Why no MDS answers a question for the status. */
@@ -240,7 +243,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
           new AttachedDevice(
               volumeName,
               new VolumeId(1),
-              new AttachmentId(99),
+              new AttachmentId(DEVICE_ATTACHMENT),
               "/dev/loop0",
               "/dev/kurve/" + volumeName,
               1 << 24,

@@ -351,12 +351,15 @@ public final class Playground {
           ErrorCode.UNSUPPORTED, volume + " can't be attached: " + obstacle.get(), "");
     }
     servers.requireRunning(spec);
-    Set<AttachmentId> losers =
+    AttachedDevice device =
         takeOver
-            ? TakingOver.holders(
-                cluster().volumes(), volume, held -> !held.host().equals(host), progress)
-            : Set.of();
-    AttachedDevice device = attachOn(volume, host, losers);
+            ? TakingOver.attach(
+                cluster().volumes(),
+                volume,
+                held -> !held.host().equals(host),
+                progress,
+                losers -> attachOn(volume, host, losers))
+            : attachOn(volume, host, Set.of());
     remember(volume, host);
     return device;
   }

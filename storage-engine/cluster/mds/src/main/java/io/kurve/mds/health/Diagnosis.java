@@ -164,7 +164,10 @@ final class Diagnosis {
                     : volumes.size() + " volumes (" + volumes.getFirst() + ", ...)",
                 host.silence().toSeconds()),
         "check that the host is running and can reach the MDS; if the host is gone, attach its"
-            + " volumes elsewhere: `kurve volume attach NAME`");
+            + " volumes elsewhere: `kurve volume attach NAME`; if another host also has a volume,"
+            + " run `kurve volume detach NAME --force --host "
+            + host.name()
+            + "`");
   }
 
   private void disk(ChunkserverRecord disk) {

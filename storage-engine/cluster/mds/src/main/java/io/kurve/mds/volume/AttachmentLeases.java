@@ -39,6 +39,10 @@ public final class AttachmentLeases {
   private final VolumeTable volumeTable;
   private long sinceNanos;
   private final Map<AttachmentId, Long> renewedNanos = new TreeMap<>();
+
+  /** Only the holders' own renewals. An open also starts a lease, but its caller may be gone. */
+  private final Map<AttachmentId, Long> holderRenewalNanos = new TreeMap<>();
+
   private final Map<AttachmentId, Long> notMappedUntilNanos = new TreeMap<>();
 
   /**
@@ -66,6 +70,15 @@ public final class AttachmentLeases {
 
   void renew(AttachmentId id) {
     renewedNanos.put(id, context.loop().nanoTime());
+  }
+
+  void renewByHolder(AttachmentId id) {
+    renew(id);
+    holderRenewalNanos.put(id, context.loop().nanoTime());
+  }
+
+  boolean hasHolderRenewedAfter(AttachmentId id, long nanos) {
+    return holderRenewalNanos.getOrDefault(id, nanos) - nanos > 0;
   }
 
   /** A renewal without a load, as from older software, makes the load unknown. */
@@ -103,6 +116,7 @@ public final class AttachmentLeases {
     embedded.remove(id);
     loads.remove(id);
     renewedNanos.remove(id);
+    holderRenewalNanos.remove(id);
     notMappedUntilNanos.remove(id);
     withoutLocalReads.remove(id);
   }

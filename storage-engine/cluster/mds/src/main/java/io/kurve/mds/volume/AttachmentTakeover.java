@@ -18,6 +18,7 @@ import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.MetastoreBehind;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,9 +43,17 @@ import org.slf4j.LoggerFactory;
  * The new one's id is told to nobody before (3), so nobody can use it earlier. Whoever asks again
  * under the same request id, here or at the next leader, finds the new one and waits for the rest;
  * should nobody ask again, the fences go on all the same.
+ *
+ * <p>A migratable volume admits a second host only beside a live one (rule 65). The open records
+ * nothing until each other holder has renewed its lease since the open arrived, or may be taken
+ * over.
  */
 public final class AttachmentTakeover {
   private static final Logger LOG = LoggerFactory.getLogger(AttachmentTakeover.class);
+  private static final Duration RENEWAL_POLL = Duration.ofMillis(100);
+
+  /** Waiting opens must not fill the MDS's request slots, which the awaited renewals need. */
+  private static final int MAX_WAITING_OPENS = 128;
 
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
@@ -55,6 +64,7 @@ public final class AttachmentTakeover {
   private final Fencing fencing;
   private final MetastoreBehind behind;
   private final DataKeys dataKeys;
+  private int waitingOpens;
 
   public AttachmentTakeover(
       LeaderContext context,
@@ -79,12 +89,39 @@ public final class AttachmentTakeover {
   CompletionStage<Opened> open(OpenRequest asked) {
     VolumeRules.label("a host name", asked.host());
     VolumeRules.label("a request id", asked.requestId());
+    long arrivalNanos = context.loop().nanoTime();
     return unwrap(asked)
-        .thenCompose(key -> context.gate().write(() -> decide(asked, key)))
+        .thenCompose(key -> admit(asked, key, arrivalNanos))
         .thenCompose(opened -> {
           leases.renew(opened.attachment());
           return alone(opened);
         });
+  }
+
+  private CompletionStage<Opened> admit(
+      OpenRequest asked, Optional<Unwrapped> key, long arrivalNanos) {
+    return context
+        .gate()
+        .write(() -> decide(asked, key, arrivalNanos))
+        .thenCompose(opened ->
+            opened.isPresent()
+                ? CompletableFuture.completedStage(opened.get())
+                : pause(asked, arrivalNanos).thenCompose(_ -> admit(asked, key, arrivalNanos)));
+  }
+
+  /** A lease ends the wait, unless a reload of the metadata has restarted all leases. */
+  private CompletionStage<Void> pause(OpenRequest asked, long arrivalNanos) {
+    Duration limit = context.timings().attachmentLease().plus(context.timings().deadline());
+    if (waitingOpens >= MAX_WAITING_OPENS
+        || context.loop().nanoTime() - arrivalNanos >= limit.toNanos()) {
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "volume %s is migratable, and its other host has not renewed its lease yet"
+              .formatted(asked.volumeName()),
+          "attach again; if that host is dead, add --take-over");
+    }
+    waitingOpens++;
+    return context.after(RENEWAL_POLL).thenRun(() -> waitingOpens--);
   }
 
   /** Comes first, so that an open without a key neither attaches nor fences anything (rule S13). */
@@ -126,7 +163,9 @@ public final class AttachmentTakeover {
     return unwrapped.map(Unwrapped::key);
   }
 
-  private Decision<Opened> decide(OpenRequest asked, Optional<Unwrapped> unwrapped) {
+  /** The result is empty while the open has to wait for another holder's renewal. */
+  private Decision<Optional<Opened>> decide(
+      OpenRequest asked, Optional<Unwrapped> unwrapped, long arrivalNanos) {
     String volumeName = asked.volumeName();
     asked.takeOver().named().forEach(behind::check);
     VolumeRecord volume = volumes.active(volumeName);
@@ -159,10 +198,16 @@ public final class AttachmentTakeover {
       if (own.get().fencing()) {
         throw Attachments.fenced(own.get().id());
       }
-      return Decision.reply(opened(volume, own.get().id(), key));
+      return Decision.reply(Optional.of(opened(volume, own.get().id(), key)));
     }
     refuseUnpublished(volume, asked.host());
     List<Holding> displaced = displaced(volume, record.holdings(), asked);
+    if (volume.isMigratable()
+        && record.holdings().stream()
+            .filter(holding -> !holding.fencing() && !displaced.contains(holding))
+            .anyMatch(holding -> !leases.hasHolderRenewedAfter(holding.id(), arrivalNanos))) {
+      return Decision.reply(Optional.empty());
+    }
     List<Holding> holdings = new ArrayList<>();
     for (Holding holding : record.holdings()) {
       holdings.add(displaced.contains(holding) ? holding.nowFencing() : holding);
@@ -183,7 +228,7 @@ public final class AttachmentTakeover {
         () -> {
           displaced.forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
           leases.created(attachment);
-          return opened(volume, attachment, key);
+          return Optional.of(opened(volume, attachment, key));
         });
   }
 
@@ -193,19 +238,19 @@ public final class AttachmentTakeover {
    * @throws KurveException ATTACHED_ELSEWHERE if the request may not take them over
    */
   private List<Holding> displaced(VolumeRecord volume, List<Holding> holdings, OpenRequest asked) {
-    boolean isThird =
-        volume.isMigratable() && otherHosts(holdings, asked).size() >= Volume.MAX_MIGRATION_HOSTS;
     List<Holding> displaced = new ArrayList<>();
     List<Holding> staying = new ArrayList<>();
     for (Holding holding : holdings) {
-      boolean inTheWay = isInTheWay(holding, asked.mode());
+      boolean inTheWay =
+          isInTheWay(holding, asked.mode())
+              || (volume.isMigratable() && !holding.fencing() && leases.expired(holding.id()));
       boolean mayTake = mayTake(holding, asked.takeOver());
       if (inTheWay && !mayTake) {
         throw elsewhere(volume, holding, asked.host());
       }
-      (inTheWay || (isThird && mayTake) ? displaced : staying).add(holding);
+      (inTheWay || (volume.isMigratable() && mayTake) ? displaced : staying).add(holding);
     }
-    if (isThird && otherHosts(staying, asked).size() >= Volume.MAX_MIGRATION_HOSTS) {
+    if (volume.isMigratable() && otherHosts(staying, asked).size() >= Volume.MAX_MIGRATION_HOSTS) {
       throw VolumeRules.thirdHost(volume, otherHosts(staying, asked));
     }
     return displaced;

@@ -142,7 +142,7 @@ public final class Attachments implements MetadataService {
                   id + " belongs to host " + holding.get().host() + ", not " + host,
                   "renew with the host name that opened the attachment");
             } else {
-              leases.renew(id);
+              leases.renewByHolder(id);
               localDisks = tellLocalDisks(holding.get());
               leases.report(id, Optional.ofNullable(renewal.loads().get(id)));
               leases.reportEmbedded(id, renewal.embedded());

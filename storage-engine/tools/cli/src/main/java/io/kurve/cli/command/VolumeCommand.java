@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -349,7 +350,9 @@ public final class VolumeCommand {
             + " or cut off, its lease expires 10 s after the last renewal, and attach then takes"
             + " the volume over; --take-over does so at once. The previous host is fenced before"
             + " anything is written here: its device returns only I/O errors from then on, and"
-            + " its unsynced writes are lost."
+            + " its unsynced writes are lost.",
+        "A second host of a migratable volume waits until the first host renews its lease, and"
+            + " takes the volume over if the lease expires instead."
       },
       mixinStandardHelpOptions = true)
   int attach(
@@ -364,8 +367,8 @@ public final class VolumeCommand {
       @Option(
               names = "--take-over",
               description =
-                  "take the volume over from its current host, alive or not; not for"
-                      + " shared volumes")
+                  "take the volume over from its current hosts, alive or not; not for"
+                      + " shared volumes, unless they are migratable")
           boolean takeOver,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output)
@@ -437,11 +440,11 @@ public final class VolumeCommand {
   private AttachedDevice attachBy(
       Path socket, String name, boolean takeOver, ClusterOptions cluster) {
     VolumeHostService host = volumeHost(cluster, socket);
-    Set<AttachmentId> holders =
-        takeOver
-            ? TakingOver.holders(volumes(cluster), name, all -> true, session.console()::progress)
-            : Set.of();
-    return call(host.attach(name, holders));
+    Function<Set<AttachmentId>, AttachedDevice> attach = losers -> call(host.attach(name, losers));
+    return takeOver
+        ? TakingOver.attach(
+            volumes(cluster), name, all -> true, session.console()::progress, attach)
+        : attach.apply(Set.of());
   }
 
   private VolumeHostService volumeHost(ClusterOptions options, Path socket) {
