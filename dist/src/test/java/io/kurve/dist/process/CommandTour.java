@@ -99,6 +99,34 @@ final class CommandTour {
         new Step("fs purge renamed", 0, "renamed"));
   }
 
+  /** The commands and options that came with {@link Release#FOURTH}. */
+  static List<Step> standbysAndFolders(Path share) {
+    String folder = " --folder " + share;
+    String labels = " --label kurve.io/namespace=shop --label kurve.io/claim=data";
+    return List.of(
+        new Step("cluster status", 0, "metadata copies"),
+        new Step("snapshot create demo@tour", 0, "tour"),
+        new Step("backup create demo@tour" + labels + folder, 0, "tour"),
+        new Step("backup list" + folder + "/missing", 8, "missing"),
+        new Step("backup claims" + folder, 0, "shop"),
+        new Step("backup restore demo@tour spare --standby" + folder, 0, "spare"),
+        new Step("backup abandon spare --standby", 0, "spare"),
+        new Step("backup restore demo@tour copy --standby --keep 2" + folder, 0, "copy"),
+        new Step("backup promote copy", 0, "copy"),
+        new Step("backup promote nobody", 3, "nobody"),
+        new Step("backup delete demo@tour" + folder, 0, "tour"),
+        new Step("volume delete copy", 0, "copy"),
+        new Step("snapshot delete demo@tour", 0, "tour"),
+        new Step("volume create tour --size 16MiB --migratable", 0, "tour"),
+        new Step("volume attach tour --host host-2", 0, "/dev/"),
+        new Step("volume detach tour --host host-2", 0, "tour"),
+        new Step("volume delete tour", 0, "tour"),
+        new Step("fs create tour --size 16MiB --early-replies", 0, "tour"),
+        new Step("fs prefixes", 0, ""),
+        new Step("fs delete tour --force", 0, "tour"),
+        new Step("pool set default --replicas 3", 0, "default"));
+  }
+
   private final List<Step> steps;
   private final TestPlayground playground;
   private final Path root;

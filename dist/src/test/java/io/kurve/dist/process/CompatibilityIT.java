@@ -109,9 +109,7 @@ final class CompatibilityIT {
       throws Exception {
     Path old = release.build();
     try (S3TestServer s3 = S3TestServer.start(folder);
-        TestPlayground playground =
-            TestPlayground.upWithBuild(
-                old, folder, "--tls=required", "--size=16MiB", "--disk-size=3GiB", "--hosts=2")) {
+        TestPlayground playground = upWithTls(old)) {
       // The clones and restores reserve far more than they write.
       playground.kurveOf(old, "cluster", "policy", "--overcommit", "2").ok();
       String backups = s3.createBucket("backups");
@@ -156,14 +154,71 @@ final class CompatibilityIT {
     }
   }
 
+  @ForEachRelease(since = Release.FOURTH)
+  void standbysMigratableVolumesAndEarlyRepliesAreUpgradedAfterACrash(Release release)
+      throws Exception {
+    crashAndUpgrade(release.build(), /* loseMetadata= */ false);
+  }
+
+  @ForEachRelease(since = Release.FOURTH)
+  void aClusterIsRecoveredFromTheReleasesCopiesOfTheMetadata(Release release) throws Exception {
+    crashAndUpgrade(release.build(), /* loseMetadata= */ true);
+  }
+
+  private void crashAndUpgrade(Path old, boolean loseMetadata) throws Exception {
+    try (TestPlayground playground = upWithTls(old)) {
+      ReleasedStandbys standbys = new ReleasedStandbys(playground, old);
+      standbys.create();
+      ReleasedMigratableVolume disk = new ReleasedMigratableVolume(playground, old);
+      disk.writeOnBothHosts();
+      Path mount = folder.resolve("early");
+      playground.kurveOf(old, "fs", "create", "early", "--size=32MiB", "--early-replies").ok();
+      playground.kurveOf(old, "fs", "mount", "early", mount.toString()).ok();
+      FromDisksIT.awaitCurrentCopies(playground);
+      FolderImage files = new FolderImage();
+      files.write(mount, "deleted", 0, 300);
+      files.delete(mount, "deleted");
+      // Closing a file with data also makes the earlier changes of names durable.
+      files.write(mount, "kept", 0, MIB);
+      TestPlayground.kill9(playground.handles());
+
+      if (loseMetadata) {
+        recoverFromDisks(playground);
+      } else {
+        playground.upAgain();
+      }
+
+      playground.awaitWhole();
+      disk.assertCompleteOnBothHosts();
+      standbys.assertCompleteAndUsable();
+      assertThat(playground.json("fs", "info", "early").get("early_replies").asBoolean()).isTrue();
+      Path second = folder.resolve("early-2");
+      playground.json("fs", "mount", "early", second.toString(), "--host", "host-2");
+      files.write(second, "upgraded", 0, 300);
+      files.assertIsIn(second);
+      playground.json("fs", "check", "early", "--data");
+      FromDisksIT.awaitCurrentCopies(playground);
+    }
+  }
+
   @ForEachRelease(since = Release.SECOND)
   void theCommandsOfLaterFeaturesKeepTheirKeysAndExitCodes(Release release) throws Exception {
-    Path old = release.build();
-    try (S3TestServer s3 = S3TestServer.start(folder);
-        TestPlayground playground = upWithSpace(old)) {
+    try (S3TestServer s3 = S3TestServer.start(folder)) {
+      assertSameOutput(
+          release.build(),
+          CommandTour.laterFeatures(s3.createBucket("data"), folder.resolve("mount")));
+    }
+  }
+
+  @ForEachRelease(since = Release.FOURTH)
+  void theCommandsOfStandbysAndFoldersKeepTheirKeysAndExitCodes(Release release) throws Exception {
+    Path share = Files.createDirectories(folder.resolve("nas/kurve-backups")).getParent();
+    assertSameOutput(release.build(), CommandTour.standbysAndFolders(share));
+  }
+
+  private void assertSameOutput(Path old, List<CommandTour.Step> steps) throws Exception {
+    try (TestPlayground playground = upWithSpace(old)) {
       DeviceImage.write(Path.of("/dev/kurve/demo"), 0, "data".repeat(1024).getBytes(US_ASCII));
-      List<CommandTour.Step> steps =
-          CommandTour.laterFeatures(s3.createBucket("data"), folder.resolve("mount"));
       CommandTour oldCommands = new CommandTour(playground, old, steps);
       List<JsonNode> oldOutput = oldCommands.runWithJson();
       playground.kurveOf(old, "playground", "down").ok();
@@ -182,11 +237,7 @@ final class CompatibilityIT {
     Path old = release.build();
     try (TestPlayground playground = upWithSpace(old)) {
       MixedMounts mounts = new MixedMounts(playground, old);
-      // A keeper starts hosts of its own build.
-      restart(playground, Shell.ROOT, "keeper-2");
-      Deadline.await(
-          "the new keeper holds the mount",
-          () -> playground.log("host-2").contains("reconnected to a keeper"));
+      upgradeSecondKeeper(playground);
       mounts.during(() -> playground.kill9("host-2"));
       assertRuns(playground, Shell.ROOT, "host-2");
       mounts.during(() -> restart(playground, Shell.ROOT, "metaserver-1"));
@@ -197,6 +248,38 @@ final class CompatibilityIT {
       mounts.during(() -> restart(playground, Shell.ROOT, "metaserver-1"));
       assertRuns(playground, old, "host-1");
     }
+  }
+
+  @ForEachRelease(since = Release.FOURTH)
+  void oldAndNewHostsShareLeasesEarlyRepliesAndAMigratableVolume(Release release) throws Exception {
+    Path old = release.build();
+    try (TestPlayground playground = upWithTls(old)) {
+      MixedEarlyReplies mounts = new MixedEarlyReplies(playground, old);
+      ReleasedMigratableVolume disk = new ReleasedMigratableVolume(playground, old);
+      upgradeSecondKeeper(playground);
+      List<ProcessHandle> replaced =
+          List.of(playground.handle("metaserver-1"), playground.handle("host-2"));
+
+      // The new host gives the new metaserver the answered changes that the old host has kept.
+      mounts.during(() -> {
+        TestPlayground.kill9(replaced);
+        start(playground, Shell.ROOT, "metaserver-1");
+      });
+      mounts.during(() -> restart(playground, old, "metaserver-1"));
+      disk.writeOnBothHosts();
+
+      disk.assertCompleteOnBothHosts();
+      assertRuns(playground, old, "host-1");
+      assertRuns(playground, Shell.ROOT, "host-2");
+    }
+  }
+
+  /** A keeper starts hosts of its own build, so the next host-2 is new. */
+  private static void upgradeSecondKeeper(TestPlayground playground) throws Exception {
+    restart(playground, Shell.ROOT, "keeper-2");
+    Deadline.await(
+        "the new keeper holds the mount",
+        () -> playground.log("host-2").contains("reconnected to a keeper"));
   }
 
   @ForEachRelease(since = Release.SECOND, before = Release.THIRD)
@@ -263,11 +346,39 @@ final class CompatibilityIT {
       FromDisksIT.awaitCurrentCopies(playground);
       assertOldServerRefuses(playground, old, "chunkserver-3");
       TestPlayground.kill9(playground.handles());
-      Shell.run("rm", "-r", playground.directory().resolve("mds-1/metadata").toString()).ok();
-      playground.upAgain("--from-disks");
+      recoverFromDisks(playground);
       playground.json("volume", "attach", "data");
       assertSameBytes("data");
     }
+  }
+
+  @ForEachRelease(since = Release.FOURTH)
+  void theReleaseCanBePutBackAfterARollingUpgradeUnderIo(Release release) throws Exception {
+    Path old = release.build();
+    try (TestPlayground playground = upWithData(old);
+        SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
+      replace(playground, Shell.ROOT, SERVERS);
+      playground.json("snapshot", "create", "data@upgraded");
+      Files.copy(folder.resolve("data"), folder.resolve("clone"));
+
+      replace(playground, old, SERVERS.reversed());
+
+      OldCluster before = new OldCluster(playground, old);
+      before.json("volume", "create", "clone", "--from", "data@upgraded");
+      before.json("volume", "attach", "clone");
+      assertSameBytes("clone");
+      assertSameBytes("data");
+    }
+  }
+
+  private static void recoverFromDisks(TestPlayground playground) throws Exception {
+    Shell.run("rm", "-r", playground.directory().resolve("mds-1/metadata").toString()).ok();
+    playground.upAgain("--from-disks");
+  }
+
+  private TestPlayground upWithTls(Path old) throws Exception {
+    return TestPlayground.upWithBuild(
+        old, folder, "--tls=required", "--size=16MiB", "--disk-size=3GiB", "--hosts=2");
   }
 
   private TestPlayground upWithSpace(Path old) throws Exception {
@@ -449,9 +560,7 @@ final class CompatibilityIT {
     }
 
     JsonNode json(String... arguments) throws Exception {
-      String[] all =
-          Stream.concat(Stream.of(arguments), Stream.of("-o", "json")).toArray(String[]::new);
-      return new ObjectMapper().readTree(playground.kurveOf(root, all).ok().out());
+      return playground.jsonOf(root, arguments);
     }
 
     /** Writes to every volume, and restarts the servers so that they checkpoint those writes. */

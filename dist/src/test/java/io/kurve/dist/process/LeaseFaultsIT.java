@@ -135,19 +135,28 @@ final class LeaseFaultsIT {
 
   /** Otherwise the next fault would meet a host without leases. */
   private void awaitLeases(TestPlayground playground, int host) throws Exception {
+    awaitCachedNames(
+        playground,
+        host,
+        FILE_SYSTEMS.stream().map(name -> mount(name, host).resolve("current/version")).toList());
+    await(start("list", host));
+  }
+
+  /** The kernel caches a name only while the host has a lease on it. */
+  static void awaitCachedNames(TestPlayground playground, int host, List<Path> files)
+      throws Exception {
     String metrics = playground.process("host-" + host).get("metrics").asText();
     Deadline.await(
         "the kernel caches names",
         () -> {
           double before = lookups(metrics);
-          for (String name : FILE_SYSTEMS) {
+          for (Path file : files) {
             for (int i = 0; i < 50; i++) {
-              assertThat(mount(name, host).resolve("current/version")).exists();
+              assertThat(file).exists();
             }
           }
           return lookups(metrics) - before < 50;
         });
-    await(start("list", host));
   }
 
   private static double lookups(String metrics) throws Exception {

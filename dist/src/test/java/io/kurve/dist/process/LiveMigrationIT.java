@@ -84,7 +84,8 @@ final class LiveMigrationIT {
     alternateSectors(second, first, "--verify_only=1");
   }
 
-  private static void alternateSectors(String even, String odd, String mode) throws Exception {
+  /** Runs fio on the even sectors of one device, and at once on the odd sectors of the other. */
+  static void alternateSectors(String even, String odd, String mode) throws Exception {
     String fio =
         """
         fio --rw=write:512 --bs=512 --size=1m --io_size=512k --ioengine=libaio --direct=1 --iodepth=4 \

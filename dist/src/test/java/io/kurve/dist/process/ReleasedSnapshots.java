@@ -3,7 +3,6 @@ package io.kurve.dist.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -152,7 +151,6 @@ final class ReleasedSnapshots {
   }
 
   private JsonNode run(Path build, String command) throws Exception {
-    return new ObjectMapper()
-        .readTree(playground.kurveOf(build, (command + " -o json").split(" ")).ok().out());
+    return playground.jsonOf(build, command.split(" "));
   }
 }

@@ -163,9 +163,16 @@ final class TestPlayground implements AutoCloseable {
 
   /** What a command that starts no process prints with {@code -o json}. It runs in this JVM. */
   JsonNode json(String... arguments) throws Exception {
-    String[] all =
-        Stream.concat(Stream.of(arguments), Stream.of("-o", "json")).toArray(String[]::new);
-    return new ObjectMapper().readTree(inThisJvm(all).ok().out());
+    return new ObjectMapper().readTree(inThisJvm(withJson(arguments)).ok().out());
+  }
+
+  /** What the command line of a built source tree prints with {@code -o json}. */
+  JsonNode jsonOf(Path root, String... arguments) throws Exception {
+    return new ObjectMapper().readTree(kurveOf(root, withJson(arguments)).ok().out());
+  }
+
+  private static String[] withJson(String... arguments) {
+    return Stream.concat(Stream.of(arguments), Stream.of("-o", "json")).toArray(String[]::new);
   }
 
   private Result inThisJvm(String... arguments) {
