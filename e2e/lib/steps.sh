@@ -56,7 +56,7 @@ mds_leader() {
 
 is_whole() {
   is AsWanted condition kurvecluster/kurve Healthy && is AsWanted condition kurvecluster/kurve UpToDate &&
-    system wait pods --all --for condition=Ready --timeout 0s >/dev/null && kurve cluster status >/dev/null
+    system wait pods --selector '!batch.kubernetes.io/job-name' --for condition=Ready --timeout 0s >/dev/null && kurve cluster status >/dev/null
 }
 
 whole() { pause=3 within 400 "the cluster is whole" is_whole; }
