@@ -1,7 +1,16 @@
 package io.kurve.core.metadata;
 
-/** A place to connect to. */
+/**
+ * A place to connect to. An IPv6 address may be given with or without brackets: the host never has
+ * them, and the text always has.
+ */
 public record HostAndPort(String host, int port) {
+  public HostAndPort {
+    if (host.startsWith("[") && host.endsWith("]") && host.contains(":")) {
+      host = host.substring(1, host.length() - 1);
+    }
+  }
+
   /**
    * @throws IllegalArgumentException when the text is not {@code host:port}
    */
@@ -24,6 +33,6 @@ public record HostAndPort(String host, int port) {
 
   @Override
   public String toString() {
-    return host + ":" + port;
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }
 }
