@@ -125,6 +125,7 @@ use certificates by the name of this volume (ADR 182).
 - name: scratch
   emptyDir: {medium: Memory, sizeLimit: 64Mi}
 - {{ include "kurve.telemetryVolume" . }}
+- {{ include "kurve.hostsVolume" . }}
 {{- end }}
 
 {{/*
@@ -158,6 +159,19 @@ Of several with one name, the workload's value wins over the common one, and tha
 
 {{- define "kurve.telemetryVolume" -}}
 {name: telemetry, configMap: {name: kurve-telemetry-defaults, optional: true}}
+{{- end }}
+
+{{/* These three give a container the addresses of all clusters' MDS, which the operator publishes (ADR 214). */}}
+{{- define "kurve.hostsVariable" -}}
+{name: KURVE_HOSTS_DIR, value: /etc/kurve-hosts}
+{{- end }}
+
+{{- define "kurve.hostsMount" -}}
+{name: kurve-hosts, mountPath: /etc/kurve-hosts, readOnly: true}
+{{- end }}
+
+{{- define "kurve.hostsVolume" -}}
+{name: kurve-hosts, configMap: {name: kurve-hosts, optional: true}}
 {{- end }}
 
 {{/* Takes the account's name and its namespace; binds it to the ClusterRole and the Role of that name. */}}

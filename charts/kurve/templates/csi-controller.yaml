@@ -73,13 +73,14 @@ spec:
             - {{ .Values.csi.volumesPerNode | quote }}
             - --metrics
             - 0.0.0.0:7440
-          env: {{ include "kurve.env" (list $workload (include "kurve.telemetryVariable" .)) }}
+          env: {{ include "kurve.env" (list $workload (include "kurve.telemetryVariable" .) (include "kurve.hostsVariable" .)) }}
           resources: {{ toJson .Values.csi.controller.resources }}
           volumeMounts:
             - {name: socket, mountPath: /csi}
             - {name: contacts, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
             - {{ include "kurve.telemetryMount" . }}
+            - {{ include "kurve.hostsMount" . }}
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
           {{- include "kurve.probes" . | nindent 10 }}
           # A sidecar exits after 30 s without the driver. The kubelet starts the sidecars only after this hook.

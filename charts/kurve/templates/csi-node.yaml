@@ -66,7 +66,7 @@ spec:
             - --metrics
             - 0.0.0.0:7440
           {{- $nodeName := "{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}" }}
-          env: {{ include "kurve.env" (list $workload $nodeName (include "kurve.telemetryVariable" .)) }}
+          env: {{ include "kurve.env" (list $workload $nodeName (include "kurve.telemetryVariable" .) (include "kurve.hostsVariable" .)) }}
           resources: {{ toJson .Values.csi.node.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
           # Read-only, so that no mount point can be created where the kubelet would not see it.
@@ -79,6 +79,7 @@ spec:
             - {name: contacts, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
             - {{ include "kurve.telemetryMount" . }}
+            - {{ include "kurve.hostsMount" . }}
             # mount and blkid keep their tables here.
             - {name: run, mountPath: /run}
           {{- include "kurve.probes" . | nindent 10 }}

@@ -66,7 +66,7 @@ rules:
   - {apiGroups: [""], resources: [pods], verbs: [create]}
   - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-  - {apiGroups: [""], resources: [services, configmaps], verbs: [list, create, patch, delete]}
+  - {apiGroups: [""], resources: [services, configmaps], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
   # A restore of namespaces has a child for each claim. Setting an owner can need the right to delete.
@@ -119,14 +119,16 @@ spec:
             - --image-pull-secrets
             - {{ join "," . | quote }}
             {{- end }}
-          env: {{ include "kurve.env" (list $workload (include "kurve.telemetryVariable" .)) }}
+          env: {{ include "kurve.env" (list $workload (include "kurve.telemetryVariable" .) (include "kurve.hostsVariable" .)) }}
           resources: {{ toJson .Values.operator.resources }}
           volumeMounts:
             - {name: scratch, mountPath: /tmp}
             - {{ include "kurve.telemetryMount" . }}
+            - {{ include "kurve.hostsMount" . }}
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
           {{- include "kurve.probes" . | nindent 10 }}
       volumes:
         - name: scratch
           emptyDir: {medium: Memory, sizeLimit: 64Mi}
         - {{ include "kurve.telemetryVolume" . }}
+        - {{ include "kurve.hostsVolume" . }}

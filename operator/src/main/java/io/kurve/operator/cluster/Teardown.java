@@ -26,6 +26,7 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.etcd.EtcdSecrets;
+import io.kurve.operator.etcd.ServiceAddresses;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
@@ -183,6 +184,7 @@ public final class Teardown {
     owned.of(DaemonSet.class, PodRole.DISK_AGENT).forEach(owned::delete);
     owned.all(ConfigMap.class).forEach(owned::delete);
     owned.all(Service.class).forEach(owned::delete);
+    new ServiceAddresses(reconciliation).publish();
     owned.all(PodDisruptionBudget.class).forEach(owned::delete);
     for (PodRole role :
         wipe

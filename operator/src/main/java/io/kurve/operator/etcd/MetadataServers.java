@@ -73,6 +73,7 @@ public final class MetadataServers {
     }
     applySet(PodRole.ETCD, manifests.etcdPods(), manifests.etcdPods().size());
     ObjectNode members = manifests.etcd();
+    new ServiceAddresses(reconciliation).addAliases(members);
     EtcdSecrets.annotateMembers(members, current);
     addVersion(members, secret);
     owned.apply(StatefulSet.class, members);
@@ -234,6 +235,7 @@ public final class MetadataServers {
     owned.of(Service.class, role).stream()
         .filter(service -> !pods.contains(Owned.name(service)))
         .forEach(owned::delete);
+    new ServiceAddresses(reconciliation).publish();
     // Two members of etcd need each other.
     reconciliation.applyBudget(role, running, role == PodRole.ETCD && running == 2 ? 0 : 1, true);
   }

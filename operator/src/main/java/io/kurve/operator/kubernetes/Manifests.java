@@ -444,6 +444,9 @@ public final class Manifests {
     if (TelemetryFiles.areReadBy(role)) {
       Templates.merge(pod, fill("telemetry", role, more));
     }
+    if (role.dialsByName()) {
+      Templates.merge(pod, fill("hosts", role, more));
+    }
     layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
     Templates.merge(pod, workload.at("/spec/template"));
     TlsMounts.addTo(pod, role, tls, cluster, templates);

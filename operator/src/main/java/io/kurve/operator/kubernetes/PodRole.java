@@ -34,6 +34,14 @@ public enum PodRole {
     return label;
   }
 
+  /** Whether Kurve's process in such a pod dials the Services of the MDS or of etcd. */
+  boolean dialsByName() {
+    return switch (this) {
+      case MDS, CHUNKSERVER, METASERVER, VOLUME_HOST, BACKUP -> true;
+      case ETCD, DISK_AGENT, CLAIM_AGENT, CACHE_CLEANER, KEEPER -> false;
+    };
+  }
+
   Optional<ClusterSpec.RoleSpec> changes(ClusterSpec spec) {
     ClusterSpec.Roles roles = spec.roles();
     return roles == null ? Optional.empty() : Optional.ofNullable(changes.apply(roles));

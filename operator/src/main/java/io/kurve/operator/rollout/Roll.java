@@ -22,6 +22,7 @@ import io.kurve.operator.reconcile.OnlyNode;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.net.HttpURLConnection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -79,6 +80,13 @@ public final class Roll {
           Reason.Rolling,
           left + Owned.name(dead.get()) + " is not running and is being replaced now");
     }
+    Optional<Pod> stale = blockingEtcdMembers().filter(outdated::contains).findFirst();
+    if (stale.isPresent()) {
+      String why = deleteAsSeen(stale.get()).orElse("it is being replaced now");
+      return Finding.not(
+          Reason.Rolling,
+          left + Owned.name(stale.get()) + " has a former address of a Service; " + why);
+    }
     Optional<Finding> drain = finishDrain();
     if (drain.isPresent()) {
       return drain.get();
@@ -101,6 +109,14 @@ public final class Roll {
         .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " is waiting: " + why))
         .orElseGet(
             () -> Finding.not(Reason.Rolling, left + Owned.name(next) + " is being replaced now"));
+  }
+
+  private Stream<Pod> blockingEtcdMembers() {
+    List<Pod> members = reconciliation.owned().of(Pod.class, PodRole.ETCD);
+    Instant now = reconciliation.context().clock().instant();
+    return reconciliation.owned().of(StatefulSet.class, PodRole.ETCD).stream()
+        .flatMap(set -> StaleAliases.blocking(set, members, now).stream())
+        .filter(pod -> !isCordoned(pod));
   }
 
   /** Empty unless a drain waits for the rest of a node's chunkservers. */

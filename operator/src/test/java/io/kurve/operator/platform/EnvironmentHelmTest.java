@@ -50,6 +50,36 @@ final class EnvironmentHelmTest {
   }
 
   @Test
+  void everyPodThatDialsAServiceHasItsAddressWithoutDns() throws Exception {
+    Installation installation = new Installation("image=k:1");
+    List<String> roles =
+        List.of(
+            "backup",
+            "chunkserver",
+            "csi-controller",
+            "csi-node",
+            "mds",
+            "metaserver",
+            "operator",
+            "volume-host");
+
+    assertThat(values(installation, "KURVE_HOSTS_DIR"))
+        .isEqualTo(roles.stream().map(role -> role + " /etc/kurve-hosts").toList());
+    for (String role : roles) {
+      PodTemplateSpec pod = Objects.requireNonNull(installation.pods().get(role));
+      assertThat(pod.getSpec().getContainers().getFirst().getVolumeMounts())
+          .filteredOn(mount -> mount.getMountPath().equals("/etc/kurve-hosts"))
+          .map(mount -> mount.getName())
+          .containsExactly("kurve-hosts");
+      assertThat(pod.getSpec().getVolumes())
+          .filteredOn(volume -> volume.getName().equals("kurve-hosts"))
+          .map(volume -> volume.getConfigMap())
+          .singleElement()
+          .matches(source -> source.getName().equals("kurve-hosts") && source.getOptional());
+    }
+  }
+
+  @Test
   void aVolumeHostStartsWithoutTheProxysSecret() throws Exception {
     PodTemplateSpec host =
         Objects.requireNonNull(
