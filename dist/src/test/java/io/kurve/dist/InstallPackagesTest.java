@@ -40,6 +40,8 @@ final class InstallPackagesTest {
         """
         case "$*" in
           *openjdk*) exit 100 ;;
+          *--no-remove*containerd) exit 100 ;;
+          *containerd) : >'%1$s/docker-removed' ;;
           "install -y "*maven) ln '%1$s/installed' '%1$s/mvn' ;;
         esac
         """
@@ -94,6 +96,24 @@ final class InstallPackagesTest {
     assertThat(bash(refusal.substring(refusal.indexOf("sudo "))).exit()).isZero();
 
     assertThat(bash(INSTALL)).isEqualTo(new Result(0, List.of(jdk(), home + "/bin/mvn"), ""));
+  }
+
+  @Test
+  void aPackageThatWouldRemoveAnotherIsNotInstalled() throws Exception {
+    program("id", "echo 0");
+
+    assertThat(bash(". ./packages.sh; need_packages containerd:containerd").exit()).isEqualTo(9);
+    assertThat(home.resolve("bin/docker-removed")).doesNotExist();
+  }
+
+  @Test
+  void aPackageMayBeKnownByAFileThatIsNoProgram() throws Exception {
+    String script = ". ./packages.sh; need_packages \"$HOME/keys.gpg:keyring\"";
+    assertThat(bash(script).exit()).isEqualTo(9);
+
+    Files.createFile(home.resolve("keys.gpg"));
+
+    assertThat(bash(script).exit()).isZero();
   }
 
   private Path tools() {
