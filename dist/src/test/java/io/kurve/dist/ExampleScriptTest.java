@@ -67,6 +67,32 @@ final class ExampleScriptTest {
     assertThat(folder.resolve("page.md")).hasContent(page);
   }
 
+  @Test
+  void joinedBlocksShareTheirVariablesAndStopAtAFailure() throws Exception {
+    String page =
+        """
+        1. Step.
+           ```sh set
+           NAME=made
+           ```
+        ```sh use
+        touch "$NAME"
+        ```
+        ```sh fail
+        false
+        ```
+        ```console check
+        $ true
+        ```
+        """;
+    assertThat(run(page, "", "set+fail+use").exit()).isNotZero();
+    assertThat(run(page, "", "set+use+check").output()).contains("not both sh");
+    assertThat(folder.resolve("made")).doesNotExist();
+
+    assertThat(run(page, "", "set+use check")).isEqualTo(new Result(0, ""));
+    assertThat(folder.resolve("made")).exists();
+  }
+
   private Result compare(String shown, String printed) throws Exception {
     Files.writeString(folder.resolve("printed"), printed);
     return run("```console check\n$ cat printed\n" + shown + "```\n", "", "check");
