@@ -1,4 +1,5 @@
 # This workflow is checked with build/lint-workflows. It has not run on GitHub yet.
+# The tests have run only on Debian 12 with cgroup v1, and no step has run on kind.
 name: Check
 
 on:
@@ -14,7 +15,7 @@ permissions:
   contents: read
 
 jobs:
-  # A push to a branch and a pull request get CI alone. A release, the nightly run and a run by hand also get every part.
+  # A push to a branch and a pull request get CI and kind. A release, the nightly run and a run by hand also get every part.
   list:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
@@ -54,13 +55,13 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - run: build/lint-workflows
+      - uses: ./.github/actions/prepare-runner
       - name: Test as root, for loop devices and mounts
         env:
           RUN: ${{ matrix.run }}
         run: |
-          sudo modprobe --all fuse loop
           if [ "$RUN" = ci ]; then set -- .ci/run; else set -- ./check part "$RUN"; fi
-          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true "$@"
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "RUSTUP_HOME=$HOME/.rustup" CI=true "$@"
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
@@ -69,3 +70,26 @@ jobs:
           path: |
             **/target/*-reports/
             e2e/.logs/
+
+  # A user's first steps, with the runner's Docker, kind and Helm, and the real base images. The commands come from the page.
+  kind:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - name: Free disk space
+        # Kurve allocates 10 GiB, and only if 15 % of the disk stay free.
+        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+      - run: build/example docs/start/local-clusters.md build+kind check test
+      - name: Show the cluster
+        if: failure()
+        run: |
+          kubectl describe kurveclusters
+          kubectl --namespace kurve-system describe pods
+          kind export logs "$RUNNER_TEMP/kind"
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: reports-kind
+          path: ${{ runner.temp }}/kind

@@ -20,9 +20,8 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
-      - run: |
-          sudo modprobe --all fuse loop
-          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true ./check quick
+      - uses: ./.github/actions/prepare-runner
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true ./check quick
 
   # The Java runtime is made for the machine that builds it, so each architecture has its own runner.
   build:

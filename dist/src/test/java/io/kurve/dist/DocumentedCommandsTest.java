@@ -197,13 +197,14 @@ final class DocumentedCommandsTest {
         lines.addAll(Files.readAllLines(scenario));
       }
     }
+    lines.addAll(Files.readAllLines(Page.ROOT.resolve(".github/workflows/check.yml")));
     for (Page page : manual()) {
       String name = Page.ROOT.resolve("docs").relativize(page.file()).toString().replace(".md", "");
       // The scenario "manual" finds the blocks named "check" by itself.
       Set<String> run = new TreeSet<>(Set.of("check"));
       lines.stream()
           .filter(line -> line.contains(name))
-          .forEach(line -> run.addAll(List.of(line.split("[ \"]", -1))));
+          .forEach(line -> run.addAll(List.of(line.split("[ \"+]", -1))));
       assertThat(page.blockNames()).as(name).doesNotHaveDuplicates().isSubsetOf(run);
     }
   }
