@@ -172,8 +172,9 @@ public final class OperatorMain {
                     LeaderElectionConfigurationBuilder.aLeaderElectionConfiguration(
                             "kurve-operator")
                         .withLeaseNamespace(namespace)
-                        .withLeaseDuration(Duration.ofSeconds(30))
-                        .withRenewDeadline(Duration.ofSeconds(20))
+                        // A standby leads by the time that a dead node reaches its timeout.
+                        .withLeaseDuration(Duration.ofSeconds(20))
+                        .withRenewDeadline(Duration.ofSeconds(15))
                         .withLeaderCallbacks(leadership)
                         .build()));
     operator.register(new ClusterReconciler(clusters, namespace));
