@@ -95,6 +95,14 @@ affinity: {{ toJson . }}
 {{- end }}
 
 {{/*
+The toleration of pods that a failover needs. If all replicas share a dead node, Kubernetes would replace them only
+after five minutes. A user's toleration of the same taint comes first, and wins.
+*/}}
+{{- define "kurve.leavesDeadNodes" -}}
+- {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
+{{- end }}
+
+{{/*
 Puts replicas on different nodes wherever there are several (ADR 071). Takes the component's name.
 Only the pods of one revision count, so a rolling update needs no spare node. Nodes that the pod
 cannot use do not count either, so a single node runs all replicas.

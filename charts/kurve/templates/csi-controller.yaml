@@ -1,4 +1,4 @@
-{{- $workload := dict "root" . "component" "csi-controller" "values" .Values.csi.controller "priority" "system-cluster-critical" -}}
+{{- $workload := dict "root" . "component" "csi-controller" "values" .Values.csi.controller "priority" "system-cluster-critical" "tolerations" (include "kurve.leavesDeadNodes" . | fromYamlArray) -}}
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata: {name: csi.kurve.io}

@@ -1,4 +1,4 @@
-{{- $workload := dict "root" . "component" "operator" "values" .Values.operator "priority" "system-cluster-critical" -}}
+{{- $workload := dict "root" . "component" "operator" "values" .Values.operator "priority" "system-cluster-critical" "tolerations" (include "kurve.leavesDeadNodes" . | fromYamlArray) -}}
 {{ include "kurve.account" (dict "name" "kurve-operator" "namespace" .Release.Namespace) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -27,12 +27,14 @@ class ChartApiTest {
         .allSatisfy(
             pod -> assertThat(pod.at("/imagePullSecrets/0/name").asText()).isEqualTo("login"));
     JsonNode operator = find(objects, "Deployment", "kurve-operator");
-    assertThat(operator.findPath("tolerations")).hasToString("[{\"key\":\"a\"}]");
+    assertThat(operator.findPath("tolerations").findValuesAsText("key"))
+        .containsExactly("a", "node.kubernetes.io/unreachable");
     assertThat(operator.findPath("args"))
         .map(JsonNode::asText)
         .containsSequence("--image-pull-secrets", "login");
     assertThat(find(objects, "Deployment", "kurve-csi-controller").findPath("tolerations"))
-        .isEmpty();
+        .map(toleration -> toleration.path("tolerationSeconds").asInt())
+        .containsExactly(10);
   }
 
   @ParameterizedTest
