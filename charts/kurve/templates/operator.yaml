@@ -10,7 +10,8 @@ rules:
   - {apiGroups: [kurve.io], resources: [kurveclusters/status, kurvedisks/status, kurvepools/status, kurvevolumes/status], verbs: [update]}
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, create, update, patch, delete]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list]}
-  - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list]}
+  # Failover deletes the attachments of a deleted Node, which Kubernetes would keep for six minutes.
+  - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list, delete]}
   - {apiGroups: [storage.k8s.io], resources: [storageclasses, csidrivers], verbs: [get, list]}
   - {apiGroups: [""], resources: [events], verbs: [get, create]}
   # KubeVirt's importer learns from a StorageProfile which claims a class serves.

@@ -37,6 +37,14 @@ class ChartApiTest {
         .containsExactly(10);
   }
 
+  @Test
+  void theOperatorMayReleaseADeletedNodesVolumes() throws Exception {
+    assertThat(find(render("operator.replicas=2"), "ClusterRole", "kurve-operator").path("rules"))
+        .filteredOn(rule -> rule.at("/resources/0").asText().equals("volumeattachments"))
+        .map(rule -> rule.path("verbs").toString())
+        .containsExactly("[\"list\",\"delete\"]");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

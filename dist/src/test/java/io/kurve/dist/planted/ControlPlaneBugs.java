@@ -115,6 +115,15 @@ final class ControlPlaneBugs {
               "rule64ThePoolKeepsItsCapacityAndIsDegradedUntilAllReplicasVote",
               "the reasons while replicas are missing"),
           new RuleBug(
+              "A_RENEWING_HOST_IS_TAKEN_FOR_DEAD",
+              "operator",
+              "failover/ClusterView",
+              "one.state() == Attachment.State.OPEN",
+              "one.state() == Attachment.State.FENCED",
+              "failover/ClusterViewTest",
+              "rule66AHostThatRenewsALeaseOrASessionIsAlive",
+              "the hosts that are alive"),
+          new RuleBug(
               "OLDER_METADATA_STORE_SERVES_ON",
               "mds",
               "topology/MetastoreBehind",

@@ -12,13 +12,15 @@ public record FailoverSpec(
             "How long a kubelet's Lease must stay unchanged before the node's pods are moved.")
         @Default("" + FailoverSpec.DEFAULT_TIMEOUT_SECONDS)
         @Min(FailoverSpec.SHORTEST_TIMEOUT_SECONDS)
-        @Max(3600)
+        @Max(FailoverSpec.MAX_TIMEOUT_SECONDS)
         int nodeTimeoutSeconds) {
 
   private static final int DEFAULT_TIMEOUT_SECONDS = 20;
 
   /** A healthy kubelet renews its Lease every 10 s. */
   public static final int SHORTEST_TIMEOUT_SECONDS = 15;
+
+  public static final int MAX_TIMEOUT_SECONDS = 3600;
 
   static final String DEFAULTS_JSON =
       "{\"enabled\":true,\"nodeTimeoutSeconds\":" + DEFAULT_TIMEOUT_SECONDS + "}";

@@ -3,6 +3,7 @@ package io.kurve.operator.failover;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.FileSystemHandle;
@@ -21,6 +22,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One cluster whose MDS has answered in this pass.
@@ -34,6 +39,8 @@ record ClusterView(
     List<Provisioned> volumes,
     List<SharedFileSystem> fileSystems,
     Map<Long, List<SharedFileSystem.Session>> sessions) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterView.class);
 
   /** As long as an attachment's lease. A mount renews its session every 3 s. */
   private static final Duration SESSION_LAPSES = Duration.ofSeconds(10);
@@ -79,8 +86,50 @@ record ClusterView(
             .anyMatch(one -> one.host().equals(node) && one.state() == Attachment.State.OPEN)
         || sessions.values().stream()
             .flatMap(List::stream)
-            .anyMatch(
-                one -> one.host().equals(node) && one.unresponsive().compareTo(SESSION_LAPSES) < 0);
+            .anyMatch(one -> one.host().equals(node) && !hasLapsed(one));
+  }
+
+  record Published(String host, StorageHandle volume) {}
+
+  /**
+   * The publications to these hosts. A file system's metaserver is asked only about a host whose
+   * session has lapsed: a host outside Kubernetes has a session too, but no publication.
+   */
+  List<Published> publishedTo(ClusterId cluster, Predicate<String> hosts) {
+    Stream<Published> block =
+        volumes.stream()
+            .flatMap(volume ->
+                volume.publications().stream()
+                    .filter(one -> hosts.test(one.host()))
+                    .map(one ->
+                        new Published(one.host(), new VolumeHandle(cluster, volume.firstId()))));
+    Stream<Published> shared =
+        fileSystems.stream()
+            .flatMap(fileSystem ->
+                sessions.getOrDefault(fileSystem.id(), List.of()).stream()
+                    .filter(one -> hasLapsed(one) && hosts.test(one.host()))
+                    .map(one ->
+                        new Published(
+                            one.host(), new FileSystemHandle(cluster, fileSystem.firstId()))))
+            .filter(this::isConfirmed);
+    return Stream.concat(block, shared).toList();
+  }
+
+  /** One metaserver that does not answer must not hide the other publications. */
+  private boolean isConfirmed(Published published) {
+    try {
+      return publication(published.volume(), published.host()) != 0;
+    } catch (KurveException e) {
+      LOG.warn(
+          "can't read the publications of file system {}: {}",
+          name(published.volume()),
+          e.oneLine());
+      return false;
+    }
+  }
+
+  private static boolean hasLapsed(SharedFileSystem.Session session) {
+    return session.unresponsive().compareTo(SESSION_LAPSES) >= 0;
   }
 
   /** Without a metaserver, nobody can tell whether a mount lives, or fence it. */

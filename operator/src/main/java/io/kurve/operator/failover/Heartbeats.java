@@ -1,8 +1,9 @@
 package io.kurve.operator.failover;
 
+import io.kurve.operator.api.FailoverSpec;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -10,11 +11,27 @@ import java.util.stream.Collectors;
  * When the operator last saw each kubelet's Lease change. All times are readings of the operator's
  * monotonic clock, because the clock of a node can be wrong.
  *
+ * <p>Kubernetes deletes a Lease with its Node. A node without a Lease counts as silent since its
+ * last renewal or, if the operator saw none, since the observations began.
+ *
+ * @param began the time of the first observation after the last gap
  * @param observed the time of the last observation
+ * @param nodes the nodes that have a Lease
+ * @param vanished the last heartbeats of Leases that have been deleted
  */
-record Heartbeats(Duration observed, Map<String, Heartbeat> nodes) {
+record Heartbeats(
+    Duration began,
+    Duration observed,
+    Map<String, Heartbeat> nodes,
+    Map<String, Heartbeat> vanished) {
 
-  static final Heartbeats NONE = new Heartbeats(Duration.ZERO, Map.of());
+  static final Heartbeats NONE = new Heartbeats(Duration.ZERO, Duration.ZERO, Map.of(), Map.of());
+
+  private static final Renewal NEVER_SEEN = new Renewal("", Duration.ofSeconds(10));
+
+  /** After this time, every timeout has passed. */
+  private static final Duration MAX_VANISHED_AGE =
+      Duration.ofSeconds(FailoverSpec.MAX_TIMEOUT_SECONDS);
 
   /** After a longer gap the API server may have been down, when no kubelet can renew. */
   private static final Duration LONGEST_GAP = Duration.ofSeconds(8);
@@ -32,8 +49,17 @@ record Heartbeats(Duration observed, Map<String, Heartbeat> nodes) {
   record Heartbeat(Renewal renewal, Duration since, boolean renewed) {}
 
   Heartbeats next(Map<String, Renewal> leases, Duration now) {
-    Map<String, Heartbeat> before = isCurrent(now) ? nodes : Map.of();
+    boolean continues = isCurrent(now) && !nodes.isEmpty();
+    Map<String, Heartbeat> before = new HashMap<>();
+    if (continues) {
+      before.putAll(vanished);
+      before.putAll(nodes);
+    }
+    Map<String, Heartbeat> deleted = new HashMap<>(before);
+    deleted.keySet().removeAll(leases.keySet());
+    deleted.values().removeIf(beat -> now.minus(beat.since()).compareTo(MAX_VANISHED_AGE) > 0);
     return new Heartbeats(
+        continues ? began : now,
         now,
         leases.entrySet().stream()
             .collect(
@@ -44,23 +70,23 @@ record Heartbeats(Duration observed, Map<String, Heartbeat> nodes) {
                       return last != null && last.renewal().equals(lease.getValue())
                           ? last
                           : new Heartbeat(lease.getValue(), now, last != null);
-                    })));
+                    })),
+        Map.copyOf(deleted));
   }
 
   boolean isCurrent(Duration now) {
     return now.minus(observed).compareTo(LONGEST_GAP) <= 0;
   }
 
-  Optional<String> version(String node) {
-    return heartbeat(node).map(beat -> beat.renewal().version());
+  String version(String node) {
+    return heartbeat(node).renewal().version();
   }
 
   boolean isSilent(String node, Duration timeout) {
-    return heartbeat(node)
-        .filter(beat -> observed.minus(beat.since()).compareTo(timeout) >= 0)
-        .isPresent();
+    return observed.minus(heartbeat(node).since()).compareTo(timeout) >= 0;
   }
 
+  /** The silent nodes among those that have a Lease. */
   Set<String> silentNodes(Duration timeout) {
     return nodes.keySet().stream()
         .filter(node -> isSilent(node, timeout))
@@ -69,32 +95,32 @@ record Heartbeats(Duration observed, Map<String, Heartbeat> nodes) {
 
   /** Whether the Lease was seen to change, and its next renewal is not overdue. */
   boolean isAlive(String node) {
-    return heartbeat(node)
-        .filter(beat -> beat.renewed() && observed.compareTo(overdue(beat)) <= 0)
-        .isPresent();
+    Heartbeat beat = heartbeat(node);
+    return beat.renewed() && observed.compareTo(overdue(beat)) <= 0;
   }
 
   /**
    * Whether more than half of all nodes have renewed after this node missed its renewal. Nodes that
    * fail together reach the timeout up to one interval apart, so counting the silent nodes would
-   * take the first of them for a single failure.
+   * take the first of them for a single failure. Deleted nodes do not count, because an autoscaler
+   * may remove most nodes at once.
    */
   boolean majorityOutlived(String node) {
-    return heartbeat(node)
-        .map(suspect ->
-            nodes.entrySet().stream()
-                .filter(other -> isAlive(other.getKey()))
-                .filter(other -> other.getValue().since().compareTo(overdue(suspect)) > 0)
-                .count())
-        .filter(alive -> 2 * alive > nodes.size())
-        .isPresent();
+    Duration missed = overdue(heartbeat(node));
+    long alive =
+        nodes.entrySet().stream()
+            .filter(other -> isAlive(other.getKey()))
+            .filter(other -> other.getValue().since().compareTo(missed) > 0)
+            .count();
+    return 2 * alive > nodes.size();
   }
 
   private static Duration overdue(Heartbeat beat) {
     return beat.since().plus(beat.renewal().interval()).plus(SLACK);
   }
 
-  private Optional<Heartbeat> heartbeat(String node) {
-    return Optional.ofNullable(nodes.get(node));
+  private Heartbeat heartbeat(String node) {
+    return nodes.getOrDefault(
+        node, vanished.getOrDefault(node, new Heartbeat(NEVER_SEEN, began, false)));
   }
 }

@@ -4,7 +4,6 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.kubernetes.Owned;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,13 +32,13 @@ final class Planner {
   }
 
   /** Empty while nothing is to move. */
-  Optional<Plan> plan(Node node, Heartbeats heartbeats) {
-    String name = Owned.name(node);
-    String lease = heartbeats.version(name).orElseThrow();
-    List<PodVolumes> pods = PodVolumes.on(client, name, NodeMarks.taintedAt(node));
+  Optional<Plan> plan(Suspect suspect, Heartbeats heartbeats) {
+    Node node = suspect.node();
+    String name = suspect.name();
+    String lease = heartbeats.version(name);
+    List<PodVolumes> pods = PodVolumes.on(client, name, suspect.taintedAt());
     // A volume whose pod is already gone would stay attached for six minutes.
-    Set<StorageHandle> volumes = new HashSet<>();
-    NodeMarks.volumesInUse(node).forEach(text -> StorageHandle.parse(text).ifPresent(volumes::add));
+    Set<StorageHandle> volumes = new HashSet<>(suspect.volumes());
     pods.forEach(pod -> volumes.addAll(pod.volumes()));
     List<ClusterView> views = volumes.stream().flatMap(one -> clusters.of(one).stream()).toList();
     if (views.isEmpty() || views.stream().anyMatch(view -> view.hearsFrom(name))) {
@@ -51,8 +50,7 @@ final class Planner {
             node,
             lease,
             Reason.FailoverWaits,
-            "no pod is moved, because at least half of all nodes look dead — if this node is dead,"
-                + " taint it out-of-service");
+            "no pod is moved, because at least half of all nodes look dead — " + suspect.remedy());
       }
       return Optional.empty();
     }
@@ -65,7 +63,7 @@ final class Planner {
           "pods with a shared file system move once a metaserver serves it — see the status of the KurveCluster");
     }
     List<PodVolumes> moving =
-        movable(pods.stream().map(this::unlessDisabled).toList(), volumes, lease);
+        movable(suspect, pods.stream().map(this::unlessDisabled).toList(), volumes, lease);
     return volumes.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -98,7 +96,7 @@ final class Planner {
    * @param volumes loses the volumes that stay
    */
   private List<PodVolumes> movable(
-      List<PodVolumes> pods, Set<StorageHandle> volumes, String lease) {
+      Suspect suspect, List<PodVolumes> pods, Set<StorageHandle> volumes, String lease) {
     List<PodVolumes> moving = new ArrayList<>(pods);
     Set<StorageHandle> pinned = new HashSet<>();
     while (true) {
@@ -122,8 +120,8 @@ final class Planner {
                   pod.pod(),
                   lease,
                   Reason.FailoverSkipped,
-                  "node %s is unresponsive, but this pod is not moved: %s — if the node is dead, taint it out-of-service"
-                      .formatted(pod.pod().getSpec().getNodeName(), reason));
+                  "node %s is unresponsive, but this pod is not moved: %s — %s"
+                      .formatted(suspect.name(), reason, suspect.remedy()));
             });
         pod.volumes().forEach(volumes::remove);
       }

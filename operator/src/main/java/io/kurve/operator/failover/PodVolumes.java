@@ -115,8 +115,12 @@ record PodVolumes(Pod pod, List<StorageHandle> volumes, Optional<String> obstacl
                 .withName(name)
                 .get())
         .flatMap(found -> Bindings.volumeOf(client, found))
-        .map(PersistentVolume::getSpec)
-        .map(spec -> spec.getCsi())
+        .flatMap(PodVolumes::handle);
+  }
+
+  /** Empty for another driver's volume. */
+  static Optional<StorageHandle> handle(PersistentVolume volume) {
+    return Optional.ofNullable(volume.getSpec().getCsi())
         .filter(csi -> csi.getDriver().equals(VolumeHandle.CSI_DRIVER))
         .flatMap(csi -> StorageHandle.parse(csi.getVolumeHandle()));
   }

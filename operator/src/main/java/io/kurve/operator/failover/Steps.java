@@ -12,17 +12,19 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.failover.Plan.Move;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Carries out a recorded plan. Every step can be repeated, so an operator that takes over begins at
- * the first one.
+ * Carries out a plan. Every step can be repeated, so an operator that takes over begins at the
+ * first one.
  *
  * <pre>
- *   fence the volumes ─> taint the node ─> force-delete the pods ─> clear volumesInUse ─> forget the plan
+ *   with a Node:  fence the volumes ─> taint the node ─> force-delete the pods ─> clear volumesInUse
+ *   without one:  fence the volumes ───────────────────> force-delete the pods ─> delete the VolumeAttachments
  * </pre>
  *
  * The fence comes first: once a pod is deleted, its successor may start, and by then the old pod
@@ -33,20 +35,21 @@ record Steps(
     InstantSource clock,
     KubeletLeases leases,
     NodeMarks marks,
+    VolumeAttachments attachments,
     StorageClusters clusters,
     FailoverEvents events) {
 
   /** The HTTP codes of admission: refused by a webhook or a policy, or the webhook is down. */
   private static final Set<Integer> REFUSALS = Set.of(400, 403, 422, 500);
 
-  /** Keeps the plan on the node for as long as a step remains to be done. */
-  void run(Node node, Plan recorded) {
+  /** Returns false while a step remains to be done. */
+  boolean run(Suspect suspect, Plan recorded) {
     Plan plan = recorded.without(ofDeletedClusters(recorded));
     if (plan.publications().isEmpty()) {
-      marks.forgetPlan(node);
-      return;
+      return true;
     }
-    String name = Owned.name(node);
+    Node node = suspect.node();
+    String name = suspect.name();
     Set<String> handles = plan.publications().keySet();
     List<ClusterView> views =
         handles.stream().flatMap(one -> clusters.of(parse(one)).stream()).toList();
@@ -56,17 +59,19 @@ record Steps(
           plan.lease(),
           Reason.FailoverWaits,
           "failover waits for an MDS that does not answer — see the status of the KurveCluster");
-      return;
+      return false;
     }
     boolean obsolete =
         views.stream().anyMatch(view -> !view.spec().enabled() || view.hearsFrom(name))
             && handles.stream().noneMatch(one -> wasFenced(name, plan, one));
-    if (obsolete
-        || (leases.hasRenewed(name, plan.lease())
-            ? restartFencedPods(node, plan)
-            : evacuate(node, plan))) {
-      marks.forgetPlan(node);
-    }
+    return obsolete
+        || (hasReturned(suspect, plan) ? restartFencedPods(node, plan) : evacuate(suspect, plan));
+  }
+
+  private boolean hasReturned(Suspect suspect, Plan plan) {
+    return leases.hasRenewed(suspect.name(), plan.lease())
+        || (suspect instanceof Suspect.Deleted
+            && client.nodes().withName(suspect.name()).get() != null);
   }
 
   /** No MDS will ever answer for these volumes. */
@@ -77,33 +82,61 @@ record Steps(
   }
 
   /** Returns whether the plan is complete. */
-  private boolean evacuate(Node node, Plan plan) {
-    String name = Owned.name(node);
+  private boolean evacuate(Suspect suspect, Plan plan) {
+    Node node = suspect.node();
+    String name = suspect.name();
     List<CompletableFuture<Void>> fences =
         plan.publications().keySet().stream()
             .map(handle -> view(handle).fence(parse(handle), name).toCompletableFuture())
             .toList();
     fences.forEach(Stages::await);
-    String volumes = names(plan);
     events.tell(
-        node, plan.lease(), Reason.NodeFenced, "the node is unresponsive; fenced " + volumes);
+        node, plan.lease(), Reason.NodeFenced, "the node is unresponsive; fenced " + names(plan));
     // A fence can take seconds.
-    if (leases.hasRenewed(name, plan.lease())) {
+    if (hasReturned(suspect, plan)) {
       return false;
     }
+    return switch (suspect) {
+      case Suspect.Registered _ -> vacateRegistered(node, plan);
+      case Suspect.Deleted _ -> vacateDeleted(node, plan);
+    };
+  }
 
+  private boolean vacateRegistered(Node node, Plan plan) {
     marks.taint(node, clock.instant());
     events.tell(
         node, plan.lease(), Reason.NodeTainted, "no new pod is scheduled until the node responds");
-
-    boolean deleted = true;
-    for (Move move : plan.pods()) {
-      deleted &= delete(node, plan, move, true);
-    }
-
+    Set<String> held = forceDeletePods(node, plan);
     marks.release(node, plan.publications().keySet());
-    events.tell(node, plan.lease(), Reason.VolumesReleased, "Kubernetes can now detach " + volumes);
-    return deleted;
+    events.tell(
+        node, plan.lease(), Reason.VolumesReleased, "Kubernetes can now detach " + names(plan));
+    return held.isEmpty();
+  }
+
+  private boolean vacateDeleted(Node node, Plan plan) {
+    Set<String> held = forceDeletePods(node, plan);
+    // Kubernetes would attach a remaining pod's volumes again.
+    Plan free = plan.without(held);
+    if (!free.publications().isEmpty()) {
+      attachments.release(Owned.name(node), free.publications().keySet());
+      events.tell(
+          node,
+          plan.lease(),
+          Reason.VolumesReleased,
+          "the Node is deleted; within a minute, Kubernetes detaches " + names(free));
+    }
+    return held.isEmpty();
+  }
+
+  /** Returns the volumes of the pods whose deletion must be tried again. */
+  private Set<String> forceDeletePods(Node node, Plan plan) {
+    Set<String> held = new HashSet<>();
+    for (Move move : plan.pods()) {
+      if (!delete(node, plan, move, true)) {
+        held.addAll(move.volumes());
+      }
+    }
+    return held;
   }
 
   /**

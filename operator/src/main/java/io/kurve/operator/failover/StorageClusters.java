@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +55,19 @@ final class StorageClusters {
 
   /** Empty if the cluster is unknown or its MDS does not answer. */
   Optional<ClusterView> of(StorageHandle handle) {
-    return views.computeIfAbsent(handle.cluster(), this::read);
+    return of(handle.cluster());
+  }
+
+  Optional<ClusterView> of(ClusterId id) {
+    return views.computeIfAbsent(id, this::read);
+  }
+
+  Set<ClusterId> ids() {
+    return all().stream()
+        .flatMap(
+            one -> Optional.ofNullable(one.getStatus()).map(status -> status.clusterId()).stream())
+        .map(ClusterId::parse)
+        .collect(Collectors.toSet());
   }
 
   boolean exists(StorageHandle handle) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Taint;
+import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
@@ -33,6 +35,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -47,7 +51,10 @@ class FailoverApiTest extends WorldFixture {
   private static final String FOREIGN = "kubernetes.io/csi/other.example^1";
 
   private Duration now = Duration.ofHours(1);
-  private final KubeletLeases leases = new KubeletLeases(world.admin, () -> now);
+  private KubeletLeases leases = new KubeletLeases(world.admin, () -> now);
+
+  /** The operator that makes all passes, if the test keeps one. */
+  private Optional<Failover> leader = Optional.empty();
 
   @BeforeEach
   void start() {
@@ -58,9 +65,7 @@ class FailoverApiTest extends WorldFixture {
         "{apiVersion: v1, kind: ServiceAccount, metadata: {name: app, namespace: %s}}"
             .formatted(world.name));
     for (int node = 1; node <= 3; node++) {
-      world.create(
-          "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: %s, namespace: %s}, spec: {leaseDurationSeconds: 40}}"
-              .formatted(world.node(node), LEASES));
+      addLease(node);
     }
     markInUse(FOREIGN);
     pass(5, 1, 2, 3);
@@ -70,6 +75,7 @@ class FailoverApiTest extends WorldFixture {
   @AfterEach
   void removeLeases() {
     world.admin.leases().inNamespace(LEASES).delete();
+    world.admin.resources(VolumeAttachment.class).delete();
     world.admin.nodes().withLabel("world", world.name).delete();
   }
 
@@ -351,6 +357,170 @@ class FailoverApiTest extends WorldFixture {
     assertThat(published()).isEmpty();
   }
 
+  @Test
+  @Tag("long")
+  void aDeletedNodesPodsMoveAlthoughTheOperatorIsKilledAfterEveryWrite() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    volume("orphan", Attachment.State.LEASE_EXPIRED);
+    volumeAttachment("foreign", 3, "other.example");
+    pod("app", OWNED, "a");
+    deleteNode(3);
+    world.engine.beforeFence =
+        () -> {
+          assertThat(pods()).as("fenced first").containsExactly("app");
+          assertThat(volumeAttachments()).as("fenced first").hasSize(3);
+        };
+    pass(15, 1, 2);
+    assertThat(published()).containsExactly("a", "orphan");
+
+    world.dying = true;
+    pass(10, 1, 2);
+    assertThat(world.deaths).isGreaterThanOrEqualTo(2);
+    assertThat(published()).isEmpty();
+    assertThat(world.admin.pods().inNamespace(world.name).withName("app").get()).isNull();
+    assertThat(volumeAttachments()).containsExactly("foreign-3");
+  }
+
+  @Test
+  @Tag("long")
+  void rule66ADeletedNodeIsFencedOnlyIfEverySignOfLifeIsGone() {
+    volume("a", Attachment.State.OPEN);
+    pod("app", OWNED, "a");
+    keepOneOperator();
+    deleteNode(3);
+    pass(70, 1, 2);
+    assertUntouched("the machine renews its lease");
+
+    pass(15, 1);
+    attach(volumeNamed("a"), Attachment.State.LEASE_EXPIRED);
+    pass(5, 1);
+    assertUntouched("half of the remaining nodes look dead");
+
+    world.engine.mdsRuns = () -> false;
+    pass(10, 1, 2);
+    assertUntouched("the MDS is down");
+
+    world.engine.mdsRuns = () -> true;
+    world.patch(KurveCluster.class, world.name, "{'spec':{'failover':{'enabled':false}}}");
+    pass(5, 1, 2);
+    assertUntouched("failover is off");
+
+    world.patch(KurveCluster.class, world.name, "{'spec':{'failover':{'enabled':true}}}");
+    pass(5, 1, 2);
+    assertThat(pods()).isEmpty();
+    assertThat(volumeAttachments()).isEmpty();
+    assertThat(events(world.node(3)))
+        .map(Event::getReason)
+        .contains("NodeFenced", "PodDeleted", "VolumesReleased");
+  }
+
+  @Test
+  @Tag("long")
+  void aNewOperatorReleasesEveryKindOfClaimFromNodesThatWereDeletedTogether() {
+    world.engine.replicas = 0;
+    world.engine.admitted.putAll(Map.of(world.node(2), false, world.node(3), false));
+    world.engine.serve(
+        7,
+        "files",
+        Optional.empty(),
+        new SharedFileSystem.Session(1, world.node(2), Duration.ZERO),
+        new SharedFileSystem.Session(2, world.node(3), Duration.ofSeconds(11)));
+    claim("files", new FileSystemHandle(clusterId(), 7).toString());
+    volumeAttachment("files", 2, VolumeHandle.CSI_DRIVER);
+    volume("migrating", Attachment.State.LEASE_EXPIRED);
+    // Nodes 4 to 6 are gone, and only the MDS still names nodes 5 and 6.
+    attach(volumeNamed("migrating"), Attachment.State.LEASE_EXPIRED, 2, 3, 4, 5, 6);
+    volumeAttachment("migrating", 2, VolumeHandle.CSI_DRIVER);
+    volumeAttachment("migrating", 4, VolumeHandle.CSI_DRIVER);
+    pod("app", OWNED, "files", "migrating");
+    deleteNode(3);
+    leases = new KubeletLeases(world.admin, () -> now);
+    leader = Optional.of(operator(world.context.client()));
+    pass(20, 1, 2);
+    assertThat(pods()).as("this operator has not observed for long enough").containsExactly("app");
+
+    pass(5, 1, 2);
+    assertThat(pods()).isEmpty();
+    assertThat(world.engine.admitted).containsOnlyKeys(world.node(2));
+    assertThat(world.engine.volumes.values().stream().flatMap(one -> one.publications().stream()))
+        .map(Publication::host)
+        .containsExactly(world.node(2));
+    assertThat(volumeAttachments()).containsExactly("files-2", "migrating-2");
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeThatIsDeletedAfterItsFenceLosesItsPodsAndAttachmentsAtOnce() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    keepOneOperator();
+    world.engine.beforeFence = () -> deleteNode(3);
+    pass(20, 1, 2);
+    assertThat(published()).isEmpty();
+    assertThat(pods()).containsExactly("app");
+
+    pass(5, 1, 2);
+    assertThat(pods()).isEmpty();
+    assertThat(volumeAttachments()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void aDeletedNodeKeepsAVolumeForAsLongAsItsPodExists() {
+    for (String name : List.of("a", "b", "c")) {
+      volume(name, Attachment.State.LEASE_EXPIRED);
+    }
+    pod("opted-out", OWNED + ", annotations: {kurve.io/failover: 'false'}", "a");
+    pod("protected", OWNED, "b");
+    pod("moving", OWNED, "c");
+    world.forbidden = request -> request.matches("DELETE .*/pods/protected");
+    keepOneOperator();
+    deleteNode(3);
+    pass(25, 1, 2);
+    assertThat(published()).containsExactly("a");
+    assertThat(volumeAttachments()).containsExactly("a-3", "b-3");
+    assertThat(message("opted-out")).contains("deleted Node");
+
+    // As the pod garbage collector does.
+    world.deleteNode(3);
+    pass(10, 1, 2);
+    assertThat(published()).isEmpty();
+    assertThat(volumeAttachments()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeThatReturnsUnderItsNameRestartsOnlyThePodsThatWereFenced() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    volume("b", Attachment.State.LEASE_EXPIRED);
+    pod("fenced", OWNED, "a");
+    pod("spared", OWNED, "b");
+    keepOneOperator();
+    deleteNode(3);
+    pass(10, 1, 2);
+    world.addNode(3);
+    addLease(3);
+    pass(25, 1, 2, 3);
+    assertThat(published()).as("back before the timeout").containsExactly("a", "b");
+
+    world.engine.beforeFence =
+        () -> {
+          if (!published().contains("a")) {
+            throw new KurveException(ErrorCode.UNAVAILABLE, "copyset 7 has no quorum", "");
+          }
+        };
+    deleteNode(3);
+    pass(25, 1, 2);
+    assertThat(pods()).as("the fence is incomplete").containsExactly("fenced", "spared");
+
+    world.addNode(3);
+    pass(5, 1, 2);
+    assertThat(pods()).containsExactly("spared");
+    assertThat(published()).containsExactly("b");
+    assertThat(volumeAttachments()).as("the kubelet unstages first").containsExactly("a-3", "b-3");
+    assertThat(taints()).isEmpty();
+  }
+
   private void remove(KurveCluster cluster) {
     world.patch(KurveCluster.class, Owned.name(cluster), "{'metadata':{'finalizers':null}}");
     world.admin.resource(cluster).delete();
@@ -365,10 +535,48 @@ class FailoverApiTest extends WorldFixture {
   private void assertUntouched(String situation) {
     assertThat(pods()).as(situation).containsExactly("app");
     assertThat(published()).as(situation).containsExactly("a");
+    assertThat(volumeAttachments()).as(situation).containsExactly("a-3");
     assertThat(taints()).as(situation).isEmpty();
   }
 
-  /** Every pass is made by a new operator that has observed as a standby. */
+  private Failover operator(KubernetesClient client) {
+    return new Failover(
+        client,
+        InstantSource.system(),
+        leases,
+        cluster -> cluster.equals(world.name) ? Optional.of(world.engine) : Optional.empty());
+  }
+
+  private void keepOneOperator() {
+    leader = Optional.of(operator(world.context.client()));
+    pass(5, 1, 2, 3);
+  }
+
+  private void addLease(int node) {
+    world.create(
+        "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: %s, namespace: %s}, spec: {leaseDurationSeconds: 40}}"
+            .formatted(world.node(node), LEASES));
+  }
+
+  /** The Lease goes with its Node, and the pods remain. */
+  private void deleteNode(int node) {
+    world.admin.nodes().withName(world.node(node)).delete();
+    world.admin.leases().inNamespace(LEASES).withName(world.node(node)).delete();
+  }
+
+  private void volumeAttachment(String volume, int node, String driver) {
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %1$s-%2$d}, spec: {attacher: %3$s, nodeName: %4$s, source: {persistentVolumeName: %5$s-%1$s}}}"
+            .formatted(volume, node, driver, world.node(node), world.name));
+  }
+
+  private List<String> volumeAttachments() {
+    return world.admin.resources(VolumeAttachment.class).list().getItems().stream()
+        .map(Owned::name)
+        .toList();
+  }
+
+  /** Unless the test keeps one operator, each pass has a new one that has observed as a standby. */
   private void pass(int seconds, int... alive) {
     for (int elapsed = 0; elapsed < seconds; elapsed += 5) {
       now = now.plusSeconds(5);
@@ -376,8 +584,7 @@ class FailoverApiTest extends WorldFixture {
       leases.observe();
       var _ =
           world.surviving(client -> {
-            new Failover(client, InstantSource.system(), leases, _ -> Optional.of(world.engine))
-                .reconcile();
+            leader.orElseGet(() -> operator(client)).reconcile();
             return true;
           });
     }
@@ -399,6 +606,7 @@ class FailoverApiTest extends WorldFixture {
         "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s-%2$s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %1$s, name: %2$s, uid: %3$s}, csi: {driver: csi.kurve.io, volumeHandle: '%4$s'}}}"
             .formatted(world.name, name, uid, handle));
     markInUse("kubernetes.io/csi/csi.kurve.io^" + handle);
+    volumeAttachment(name, 3, VolumeHandle.CSI_DRIVER);
   }
 
   /** Returns the claim's uid. */
@@ -444,17 +652,27 @@ class FailoverApiTest extends WorldFixture {
   }
 
   private void attach(Volume volume, Attachment.State state) {
-    Attachment attachment =
-        new Attachment(
-            new AttachmentId(1), volume.id(), volume.name(), world.node(3), Instant.EPOCH, state);
+    attach(volume, state, 3);
+  }
+
+  private void attach(Volume volume, Attachment.State state, int first, int... others) {
+    List<String> hosts =
+        IntStream.concat(IntStream.of(first), IntStream.of(others)).mapToObj(world::node).toList();
+    List<Attachment> attachments =
+        hosts.stream()
+            .map(host ->
+                new Attachment(
+                    new AttachmentId(1), volume.id(), volume.name(), host, Instant.EPOCH, state))
+            .toList();
+    Access access = new Access(false, hosts.size() > 1);
     world.engine.volumes.put(
         volume.name(),
         new Provisioned(
-            new VolumeUse(volume, List.of(attachment), Optional.empty(), Optional.empty()),
+            new VolumeUse(volume, attachments, Optional.empty(), Optional.empty()),
             Optional.empty(),
             false,
             1,
-            List.of(new Publication(1, world.node(3), new Access(false, false)))));
+            hosts.stream().map(host -> new Publication(1, host, access)).toList()));
   }
 
   private Volume volumeNamed(String name) {
@@ -482,7 +700,10 @@ class FailoverApiTest extends WorldFixture {
   }
 
   private List<String> taints() {
-    return node().getSpec().getTaints().stream().map(Taint::getKey).toList();
+    return Stream.ofNullable(world.admin.nodes().withName(world.node(3)).get())
+        .flatMap(node -> node.getSpec().getTaints().stream())
+        .map(Taint::getKey)
+        .toList();
   }
 
   private List<String> pods() {

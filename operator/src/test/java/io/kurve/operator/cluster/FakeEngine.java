@@ -82,6 +82,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** An MDS and disk agents that do as they are told, and write it down. */
@@ -446,8 +447,10 @@ public final class FakeEngine implements Engine {
               .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "no such volume", ""));
       case "unpublish" -> {
         beforeFence.run();
-        volumes.replaceAll(
-            (_, one) -> one.volume().id().equals(arguments[0]) ? unpublished(one.volume()) : one);
+        volumes.replaceAll((_, one) ->
+            one.volume().id().equals(arguments[0])
+                ? without(one, (Optional<?>) arguments[2])
+                : one);
         yield true;
       }
       case "resize" -> throw new KurveException(ErrorCode.NO_SPACE, "the pool is too small", "");
@@ -686,6 +689,23 @@ public final class FakeEngine implements Engine {
             .masterKey(wanted.masterKey())
             .build();
     return unpublished(volume);
+  }
+
+  /**
+   * @param host empty for all hosts
+   */
+  private static Provisioned without(Provisioned volume, Optional<?> host) {
+    Predicate<String> stays = name -> host.isPresent() && !host.get().equals(name);
+    return new Provisioned(
+        new VolumeUse(
+            volume.volume(),
+            volume.use().attachments().stream().filter(one -> stays.test(one.host())).toList(),
+            Optional.empty(),
+            Optional.empty()),
+        Optional.empty(),
+        false,
+        volume.epoch() + 1,
+        volume.publications().stream().filter(one -> stays.test(one.host())).toList());
   }
 
   private static Provisioned unpublished(Volume volume) {

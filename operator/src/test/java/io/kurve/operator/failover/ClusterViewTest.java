@@ -2,8 +2,10 @@ package io.kurve.operator.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.FileSystemAccess;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Provisioning;
@@ -11,6 +13,7 @@ import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.StorageHandle;
+import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.FailoverSpec;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClusterViewTest {
@@ -75,6 +79,56 @@ class ClusterViewTest {
     StorageHandle old = new VolumeHandle(new ClusterId(ID), new VolumeId(2));
 
     assertThat(view.publication(old, "a")).isEqualTo(4);
+    assertThat(view.publishedTo(old.cluster(), "a"::equals))
+        .containsExactly(new ClusterView.Published("a", old));
+  }
+
+  @Test
+  void rule66AHostThatRenewsALeaseOrASessionIsAlive() {
+    Volume volume = VolumeFixture.builder().build();
+    List<Attachment> attachments =
+        Stream.of(Attachment.State.values())
+            .map(state ->
+                new Attachment(
+                    new AttachmentId(1),
+                    volume.id(),
+                    volume.name(),
+                    state.name(),
+                    Instant.EPOCH,
+                    state))
+            .toList();
+    Provisioned held =
+        new Provisioned(
+            new VolumeUse(volume, attachments, Optional.empty(), Optional.empty()),
+            Optional.empty(),
+            false,
+            1,
+            List.of());
+    ClusterView view =
+        new ClusterView(
+            FailoverSpec.DEFAULTS,
+            answering(Engine.class, held),
+            List.of(held),
+            List.of(),
+            Map.of(7L, List.of(session(1, "renewing"), lapsed(2, "lapsed"))));
+
+    assertThat(
+            Stream.of("OPEN", "LEASE_EXPIRED", "FENCING", "renewing", "lapsed", "unknown")
+                .filter(view::hearsFrom))
+        .as("the hosts that are alive")
+        .containsExactly("OPEN", "renewing");
+  }
+
+  @Test
+  void aHostOutsideKubernetesIsNotFoundByItsLapsedSession() {
+    ClusterView view = view(BOTH, lapsed(1, "a"), lapsed(2, "b"), lapsed(3, "outside"));
+
+    assertThat(view.publishedTo(FILES.cluster(), host -> !host.equals("b")))
+        .containsExactly(new ClusterView.Published("a", FILES));
+  }
+
+  private static Session lapsed(long id, String host) {
+    return new Session(id, host, Duration.ofSeconds(10));
   }
 
   private static Session session(long id, String host) {
@@ -107,7 +161,7 @@ class ClusterViewTest {
         answering(Engine.class, metaserver),
         List.of(),
         List.of(files),
-        Map.of());
+        Map.of(files.id(), List.of(sessions)));
   }
 
   private static <T> T answering(Class<T> type, Object answer) {

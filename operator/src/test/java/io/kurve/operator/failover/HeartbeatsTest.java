@@ -54,6 +54,53 @@ class HeartbeatsTest {
   }
 
   @Test
+  void aDeletedNodeIsSilentSinceItsLastRenewal() {
+    run(30, "0", "4", "9");
+    String version = heartbeats.version("0");
+    run(5, "4", "9");
+    leases.remove("0");
+    run(14, "4", "9");
+    assertThat(heartbeats.isSilent("0", TIMEOUT)).isFalse();
+    run(1, "4", "9");
+    assertThat(heartbeats.isSilent("0", TIMEOUT)).isTrue();
+    assertThat(heartbeats.majorityOutlived("0")).isTrue();
+    assertThat(heartbeats.version("0")).isEqualTo(version);
+
+    run(1, "0", "4", "9");
+    assertThat(heartbeats.isAlive("0")).as("back under the same name").isTrue();
+    assertThat(heartbeats.vanished()).isEmpty();
+  }
+
+  @Test
+  void aNodeThatWasDeletedEarlierIsSilentSinceTheObservationsBegan() {
+    run(20, "4", "9");
+    assertThat(heartbeats.isSilent("0", TIMEOUT)).isFalse();
+    run(1, "4", "9");
+    assertThat(heartbeats.isSilent("0", TIMEOUT)).isTrue();
+    assertThat(heartbeats.majorityOutlived("0")).as("node 4 has yet to renew").isFalse();
+    run(3, "4", "9");
+    assertThat(heartbeats.majorityOutlived("0")).isTrue();
+
+    now += 60;
+    run(20, "4", "9");
+    assertThat(heartbeats.isSilent("0", TIMEOUT)).as("after a gap").isFalse();
+  }
+
+  @Test
+  void mostOfTheRemainingNodesMustOutliveADeletedNode() {
+    run(30, "0", "1", "2", "4", "9");
+    leases.keySet().removeAll(Set.of("0", "1", "2"));
+    run(30, "4", "9");
+    assertThat(heartbeats.majorityOutlived("0")).isTrue();
+    run(30, "4");
+    assertThat(heartbeats.majorityOutlived("0")).isFalse();
+
+    run(3600, "4", "9");
+    assertThat(heartbeats.vanished()).isEmpty();
+    assertThat(heartbeats.isSilent("0", Duration.ofHours(1))).isTrue();
+  }
+
+  @Test
   void timeWithoutTheApiServerDoesNotCount() {
     run(30, "0", "4", "9");
     now += 60;
