@@ -172,7 +172,8 @@ record MdsArguments(
           .onlyWith(FROM_DISKS);
   private static final Option<String> ACCEPT_LOSS =
       Option.flag(
-              "--accept-loss", "recover even if a copyset has no majority without the lost disks")
+              "--accept-loss",
+              "recover even if a copyset has no majority without the lost disks, and give up copysets that have no replica left")
           .onlyWith(FROM_DISKS);
 
   private static final List<Option<?>> ETCD_OPTIONS =

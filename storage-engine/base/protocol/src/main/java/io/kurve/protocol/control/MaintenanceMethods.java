@@ -90,7 +90,8 @@ record MaintenanceMethods(Caller mds) implements Maintenance {
           List.of(
               PERMIT_STOP.requires(Precondition.READY),
               END_STOP.requires(Precondition.READY),
-              REMOVE_DISK.requires(Precondition.READY),
+              // A recovery of the metadata may be waiting for a disk to be declared lost.
+              REMOVE_DISK.requires(Precondition.CURRENT_METADATA),
               REBUILD_LIMITS.requires(Precondition.READY),
               CHANGE_REBUILD_LIMITS.requires(Precondition.READY)));
 }

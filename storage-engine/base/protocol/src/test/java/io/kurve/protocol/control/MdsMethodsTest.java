@@ -63,6 +63,7 @@ class MdsMethodsTest {
                 entry("register", Precondition.REPORT),
                 entry("heartbeat", Precondition.REPORT),
                 entry("placements", Precondition.CURRENT_METADATA),
+                entry("removeDisk", Precondition.CURRENT_METADATA),
                 entry("recoverCopysets", Precondition.CURRENT_METADATA)));
   }
 

@@ -111,8 +111,15 @@ final class Call {
     }
     target = route().target();
     if (target.isEmpty()) {
+      awaitingReply = false;
       leaveWindow();
-      tryAgainLater();
+      if (route().isDead()) {
+        // In a later turn, because the caller may be iterating over the unanswered calls.
+        var _ =
+            calls.ports().loop().schedule(Duration.ZERO, () -> calls.turn().enter(this::endAsLost));
+      } else {
+        tryAgainLater();
+      }
       return;
     }
     int thisTry = ++tries;
@@ -126,6 +133,16 @@ final class Call {
           DataReply reply = calls.turn().beginsAtOnce() ? lent : lent.kept();
           calls.turn().enter(() -> replied(thisTry, reply));
         });
+  }
+
+  private void endAsLost() {
+    if (!ended && !calls.session().isFenced()) {
+      end(
+          new DataReply.Failed(
+              ErrorCode.DATA_LOST,
+              Optional.empty(),
+              route().copyset() + " has lost every replica"));
+    }
   }
 
   private void send(

@@ -260,11 +260,11 @@ final class Request {
                   ErrorCode.INTERNAL,
                   "a chunkserver's reply does not fit the request: " + reply,
                   "report this with the log"));
-      case DataReply.Failed failed -> fail(asError(piece, failed));
+      case DataReply.Failed failed -> fail(asError(piece, place, failed));
     }
   }
 
-  private KurveException asError(Piece piece, DataReply.Failed failed) {
+  private KurveException asError(Piece piece, DataCalls.Place place, DataReply.Failed failed) {
     return new KurveException(
         failed.code(),
         "volume '%s', %d bytes at %d: %s"
@@ -274,7 +274,8 @@ final class Request {
                 asked.offset() + piece.bufferOffset(),
                 failed.why()),
         failed.code() == ErrorCode.DATA_LOST
-            ? "restore these bytes from a backup, or overwrite them"
+            ? "restore these bytes from a backup"
+                + (place.route().isDead() ? " into a new volume" : ", or overwrite them")
             : "see the log of the chunkservers");
   }
 

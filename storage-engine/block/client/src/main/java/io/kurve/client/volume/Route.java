@@ -59,6 +59,11 @@ final class Route {
     return false;
   }
 
+  /** Whether the MDS has said that the copyset has lost every replica. */
+  boolean isDead() {
+    return placement.isPresent() && placement.get().isDead();
+  }
+
   int size() {
     return members().size();
   }

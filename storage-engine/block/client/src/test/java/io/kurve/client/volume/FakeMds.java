@@ -43,6 +43,8 @@ public final class FakeMds implements MetadataService {
 
   final List<String> asked = new ArrayList<>();
   final Set<AttachmentId> fenced = new HashSet<>();
+  final Set<CopysetId> dead = new HashSet<>();
+  final Set<Long> lostSegments = new HashSet<>();
   final List<IoLoad> loads = new ArrayList<>();
   final List<TakeOver> takeOvers = new ArrayList<>();
   public Supplier<Optional<Trouble>> trouble = Optional::empty;
@@ -137,6 +139,9 @@ public final class FakeMds implements MetadataService {
           if (fenced.contains(attachment)) {
             throw new KurveException(ErrorCode.FENCED, attachment + " is fenced", "");
           }
+          if (lostSegments.contains(segmentIndex)) {
+            throw new KurveException(ErrorCode.DATA_LOST, "the segment is lost", "");
+          }
           if (allocate) {
             segments.computeIfAbsent(segmentIndex, FakeMds::newSegment);
           }
@@ -153,7 +158,13 @@ public final class FakeMds implements MetadataService {
 
   @Override
   public CompletionStage<List<CopysetPlacement>> placements(List<CopysetId> copysets) {
-    return answer("placements", () -> copysets.stream().map(chunkservers::placement).toList());
+    return answer(
+        "placements",
+        () ->
+            copysets.stream()
+                .map(id ->
+                    dead.contains(id) ? CopysetPlacement.dead(id) : chunkservers.placement(id))
+                .toList());
   }
 
   @Override

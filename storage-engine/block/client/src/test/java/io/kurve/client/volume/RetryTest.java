@@ -72,6 +72,38 @@ class RetryTest {
   }
 
   @Test
+  void rule67WaitingAndLaterRequestsToADeadCopysetFail() {
+    test.chunkservers.script =
+        (target, request) ->
+            request.context().copyset().id().equals(FIRST)
+                ? new FakeChunkservers.Fate.Lose()
+                : FakeChunkservers.GOOD.fateOf(target, request);
+    CompletionStage<Void> write = test.volume.write(0, ByteBuffer.wrap(block));
+    CompletionStage<Void> read = test.volume.read(block.length, ByteBuffer.allocate(block.length));
+
+    test.mds.dead.add(FIRST);
+
+    assertThat(test.awaitFailure(write)).isEqualTo(ErrorCode.DATA_LOST);
+    assertThat(test.awaitFailure(read)).isEqualTo(ErrorCode.DATA_LOST);
+    assertThat(test.awaitFailure(test.volume.write(512, ByteBuffer.allocate(512))))
+        .isEqualTo(ErrorCode.DATA_LOST);
+    test.write(Geometry.CHUNK_BYTES, block);
+    assertThat(test.read(Geometry.CHUNK_BYTES, block.length)).isEqualTo(block);
+  }
+
+  @Test
+  void rule67ALostSegmentFailsInsteadOfReadingAsZeros() {
+    test.mds.lostSegments.add(1L);
+
+    assertThat(
+            test.awaitFailure(test.volume.read(Geometry.SEGMENT_BYTES, ByteBuffer.allocate(512))))
+        .isEqualTo(ErrorCode.DATA_LOST);
+    assertThat(test.awaitFailure(test.volume.write(Geometry.SEGMENT_BYTES, ByteBuffer.wrap(block))))
+        .isEqualTo(ErrorCode.DATA_LOST);
+    assertThat(test.read(0, block.length)).isEqualTo(block);
+  }
+
+  @Test
   void aHintIsFollowedAtOnce() {
     test.chunkservers.lead(FIRST, (test.chunkservers.leader(FIRST) + 2) % 3);
     long before = test.loop.nanoTime();

@@ -7,6 +7,7 @@ import io.kurve.mds.record.RecordWriter;
 import io.kurve.mds.record.StoredRecord;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The metadata store was restored from an older export and is being completed from what the
@@ -25,6 +26,23 @@ public record RecoveryRecord(long highestId, Instant since, boolean done, List<S
 
   public RecoveryRecord {
     findings = List.copyOf(findings);
+  }
+
+  public RecoveryRecord withDeadCopysetsIn(List<String> pools) {
+    Stream<String> added = pools.stream().map(RecoveryRecord::deadCopysetsFinding);
+    return new RecoveryRecord(
+        highestId, since, done, Stream.concat(added, findings.stream()).distinct().toList());
+  }
+
+  /** Whether this recovery has given up a copyset of the pool, whose contents it can't know. */
+  public boolean hasDeadCopysetsIn(String pool) {
+    return findings.contains(deadCopysetsFinding(pool));
+  }
+
+  /** The finding is stored and compared, so its text must never change. */
+  private static String deadCopysetsFinding(String pool) {
+    return "copysets of pool %s have lost every replica: `kurve cluster status` names the damaged volumes, and volumes that were created there after the backup may be gone"
+        .formatted(pool);
   }
 
   @Override

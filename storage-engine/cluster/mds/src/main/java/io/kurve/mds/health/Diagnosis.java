@@ -14,6 +14,7 @@ import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.metastore.MetaStore.Warning;
 import io.kurve.core.unit.Count;
 import io.kurve.mds.filesystem.FileSystemFaults;
+import io.kurve.mds.recovery.DeadCopysets;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.space.CopysetLimit;
@@ -97,6 +98,7 @@ final class Diagnosis {
     extentSpace();
     pools.forEach(pool -> reasons.addAll(pool.reasons()));
     copysets();
+    reasons.addAll(new DamagedVolumes(image).find());
     sharedServers();
     moves();
     silentHosts.forEach(this::host);
@@ -379,7 +381,7 @@ final class Diagnosis {
         copyset -> !detector.hasQuorumLately(copyset),
         "has no majority of its disks: I/O to its volumes is stalled; no data is lost",
         "have no majority of their disks: I/O to their volumes is stalled; no data is lost",
-        "start the chunkservers that are down");
+        DeadCopysets.REMEDY);
     aggregate(
         ReasonCode.COPYSET_NO_LEADER,
         copyset ->

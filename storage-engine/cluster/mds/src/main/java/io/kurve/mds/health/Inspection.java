@@ -165,7 +165,10 @@ public final class Inspection implements ClusterInspection {
         behind
             .found()
             .map(Inspection::behindReason)
-            .or(() -> work.recovery().waitsFor().map(Inspection::recoveringReason))
+            .or(() ->
+                work.recovery()
+                    .waitsFor()
+                    .map(waitsFor -> recoveringReason(waitsFor, work.recovery().remedy())))
             .orElseGet(() ->
                 new Diagnosis(context.image(), detector, growth, work.moves(), work.permits())
                         .find(
@@ -265,14 +268,14 @@ public final class Inspection implements ClusterInspection {
         new Reason(ReasonCode.METASTORE_BEHIND.name(), "metadata store", why.text(), why.cure()));
   }
 
-  private static List<Reason> recoveringReason(String waitsFor) {
+  private static List<Reason> recoveringReason(String waitsFor, String remedy) {
     return List.of(
         new Reason(
             ReasonCode.METASTORE_RECOVERING.name(),
             "metadata store",
             "the metadata store is being rebuilt from the copysets; the recovery is waiting for "
                 + waitsFor,
-            "wait: the recovery continues automatically; start the chunkservers that are down"));
+            remedy));
   }
 
   private List<DiskInfo> disksNow() {

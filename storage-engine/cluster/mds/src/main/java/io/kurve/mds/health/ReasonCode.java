@@ -60,6 +60,8 @@ public enum ReasonCode {
   BLOCKS_UNREPAIRED(Health.DEGRADED),
   /** Blocks that the scrub found damaged on every replica. */
   BLOCKS_LOST(Health.DEGRADED),
+  /** Volumes that had data in copysets which have lost every replica and were given up. */
+  VOLUMES_DAMAGED(Health.DEGRADED),
   /** Chunks whose masks or checksums differ between replicas at one log index. */
   REPLICAS_DIFFER(Health.DEGRADED),
   /** A disk with more findings than the scrub keeps track of. */

@@ -16,7 +16,6 @@ import io.kurve.mds.health.PoolDiagnosis;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.repair.RepairTable;
-import io.kurve.mds.repair.RetiredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
@@ -281,13 +280,7 @@ public final class PoolService implements Pools {
     }
     List<Change> changes = new ArrayList<>();
     for (CopysetRecord copyset : pool.copysets().stream().limit(COPYSETS_AT_ONCE).toList()) {
-      changes.add(new Change.Remove(copyset));
-      Optional.ofNullable(context.table(RepairTable.class).moves().get(copyset.copyset().id()))
-          .ifPresent(move -> changes.add(new Change.Remove(move)));
-      copyset
-          .members()
-          .forEach(
-              member -> changes.add(new Change.Put(new RetiredRecord(copyset.copyset(), member))));
+      changes.addAll(context.table(RepairTable.class).removal(copyset));
     }
     return new Decision<>(changes, () -> false);
   }

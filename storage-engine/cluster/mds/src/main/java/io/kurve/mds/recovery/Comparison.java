@@ -20,13 +20,16 @@ import io.kurve.mds.recovery.Survey.Placed;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.LostData;
 import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotRecord;
+import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -54,6 +57,9 @@ import java.util.function.IntToLongFunction;
  * other; so a segment's record can be made from any chunk. For those that were never written any
  * copyset will do, except in a clone, whose chunks lie beside its origin's. {@link
  * LineageComparison} restores snapshots and origins.
+ *
+ * <p>In a pool where this recovery has given up a copyset, a chunk that is not found may have been
+ * written. Such chunks are mapped to {@link LostData#UNKNOWN_COPYSET}, so they never read as zeros.
  */
 final class Comparison {
   private final ClusterTable clusterTable;
@@ -63,6 +69,9 @@ final class Comparison {
   private final LineageComparison lineages;
   private final Instant now;
   private final Survey survey;
+  private final SnapshotTable snapshotTable;
+  private final LostData lostData;
+  private final IntToLongFunction newIds;
 
   Comparison(Image image, Survey survey, Instant now, IntToLongFunction newIds) {
     this.survey = survey;
@@ -71,6 +80,9 @@ final class Comparison {
     this.topologyTable = image.table(TopologyTable.class);
     this.volumeTable = image.table(VolumeTable.class);
     this.fileSystemTable = image.table(FileSystemTable.class);
+    this.snapshotTable = image.table(SnapshotTable.class);
+    this.lostData = new LostData(image);
+    this.newIds = newIds;
     this.now = now;
   }
 
@@ -183,9 +195,68 @@ final class Comparison {
           .ifPresent(volume -> steps.addAll(lineages.steps(volume, held.destroyed)));
     }
     if (!changesAnything(steps)) {
-      formerCopysets(id, held).ifPresent(steps::add);
+      formerCopysets(id, held).or(() -> doubtfulSegments(id, held)).ifPresent(steps::add);
     }
     return steps;
+  }
+
+  private boolean hasDeadCopysets(String pool) {
+    return clusterTable.recovery().orElseThrow().hasDeadCopysetsIn(pool);
+  }
+
+  /** Makes the segments that may have been mapped to a dead copyset after the copy lost. */
+  private Optional<Step> doubtfulSegments(VolumeId id, Held held) {
+    return volumeTable
+        .volume(id)
+        .filter(volume -> volume.state() != Volume.State.DELETING && hasDeadCopysets(volume.pool()))
+        .map(volume -> {
+          List<SegmentRecord> doubtful = possiblyRemapped(volume, held);
+          if (!doubtful.isEmpty()) {
+            return volumeTable.unmapping(id, doubtful);
+          }
+          return volumeTable.describe(volume).mappedBytes() < volume.sizeBytes()
+              ? markUnknownSegments(volume)
+              : List.<Change>of();
+        })
+        .map(changes -> new Step(changes, Optional.empty()));
+  }
+
+  /** A segment without any chunk may have been returned to the pool, and mapped again. */
+  private List<SegmentRecord> possiblyRemapped(VolumeRecord volume, Held held) {
+    if (clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS
+        || volume.isInternal()
+        || snapshotTable.asClone(volume.id()).isPresent()) {
+      return List.of();
+    }
+    // A volume returns no segment while it has a snapshot. Those from after the copy are damaged.
+    List<SnapshotRecord> snapshots =
+        snapshotTable.snapshotsOf(volume.id()).stream()
+            .filter(one -> one.state() != SnapshotRecord.State.DROPPING && one.damage().isEmpty())
+            .toList();
+    return volumeTable.segmentsOf(volume.id()).values().stream()
+        .filter(segment -> {
+          SegmentMap map = segment.map();
+          return !held.found.confirmedSegments.get(Math.toIntExact(map.index()))
+              && !held.found.unmapped.containsKey(map.index())
+              && !map.copysets().contains(LostData.UNKNOWN_COPYSET)
+              && snapshots.stream().noneMatch(snapshot -> snapshot.includes(map));
+        })
+        .limit(Recovery.AT_ONCE)
+        .toList();
+  }
+
+  /** The mark is a segment behind the volume's end, where it hides no data. */
+  private List<Change> markUnknownSegments(VolumeRecord volume) {
+    if (!hasDeadCopysets(volume.pool()) || lostData.hasUnknownSegments(volume.id())) {
+      return List.of();
+    }
+    SegmentMap mark =
+        new SegmentMap(
+            volume.id(),
+            Math.ceilDiv(volume.sizeBytes(), Geometry.SEGMENT_BYTES),
+            new ChunkId(newIds.applyAsLong(Geometry.CHUNKS_PER_SEGMENT)),
+            Collections.nCopies(Geometry.CHUNKS_PER_SEGMENT, LostData.UNKNOWN_COPYSET));
+    return List.of(new Change.Put(new SegmentRecord(mark)));
   }
 
   /** A segment without chunks is not found again, but its copysets still know the volume. */
@@ -260,14 +331,18 @@ final class Comparison {
     }
     long size = Math.max(volume.sizeBytes(), leastSize(held));
     if (size > volume.sizeBytes()) {
+      VolumeRecord grown = volume.withSize(size);
+      List<Change> changes = new ArrayList<>(markUnknownSegments(grown));
+      changes.add(new Change.Put(grown));
       return Optional.of(
-          Step.of(
-              volume.withSize(size),
-              new Finding(
-                  name,
-                  "grew after the backup: its size is now "
-                      + new ByteSize(size).toHuman()
-                      + "; resize it to its former size before you use it")));
+          new Step(
+              changes,
+              Optional.of(
+                  new Finding(
+                      name,
+                      "grew after the backup: its size is now "
+                          + new ByteSize(size).toHuman()
+                          + "; resize it to its former size before you use it"))));
     }
     if (held.strays > 0) {
       return Optional.of(
@@ -318,6 +393,7 @@ final class Comparison {
         .or(() -> origin.flatMap(snapshot -> volumeTable.keyOf(snapshot.volume())))
         .ifPresent(key -> changes.add(new Change.Put(new VolumeKeyRecord(id, key))));
     changes.add(new Change.Put(held.destroyed ? made.deleting() : made));
+    changes.addAll(markUnknownSegments(made));
     return held.destroyed
         ? new Step(changes, Optional.empty())
         : new Step(
@@ -362,7 +438,9 @@ final class Comparison {
     List<CopysetId> copysets = new ArrayList<>();
     Optional<List<CopysetId>> inherited =
         lineages.inherited(volume, segment).map(SegmentMap::copysets);
-    List<CopysetId> fallback = inherited.orElse(held.copysets);
+    String pool = volumeTable.volume(volume).map(VolumeRecord::pool).orElseGet(() -> poolOf(held));
+    List<CopysetId> fallback =
+        inherited.orElse(hasDeadCopysets(pool) ? List.of(LostData.UNKNOWN_COPYSET) : held.copysets);
     for (int i = 0; i < Geometry.CHUNKS_PER_SEGMENT; i++) {
       Placed placed = found.get(first + i);
       copysets.add(placed == null ? fallback.get(i % fallback.size()) : placed.copyset());

@@ -200,7 +200,10 @@ public final class DiskRecovery {
           loss.get(),
           "bring one of the disks back; or restart the MDS with --accept-loss added, and then run `kurve copyset recover`");
     }
-    return missing;
+    return missing.stream()
+        .map(disk ->
+            order.acceptLoss() ? disk.withLossAccepted() : disk.suspendedFor(Recovery.GIVEN_UP))
+        .toList();
   }
 
   private long revisionOn(ReplicaId disk) {

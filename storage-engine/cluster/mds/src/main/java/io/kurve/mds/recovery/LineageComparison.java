@@ -8,6 +8,7 @@ import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.recovery.Comparison.Finding;
 import io.kurve.mds.recovery.Comparison.Step;
@@ -40,6 +41,7 @@ import java.util.stream.Stream;
  *   any epoch           a higher epoch                  that epoch, so that none is used twice
  *   no snapshot         listed                          a snapshot "recovered-ID"
  *   no snapshot         listed, but not cut everywhere  the same, marked as damaged
+ *   no snapshot         listed, beside dead copysets    the same, marked as damaged
  *   being taken         cut everywhere                  ready
  *   a snapshot          dropped in one of them          dropping; hidden if a clone names it
  *   no origin           an origin                       a clone with all segments of its origin
@@ -48,6 +50,7 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class LineageComparison {
+  private final ClusterTable clusterTable;
   private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final Instant now;
@@ -69,6 +72,7 @@ final class LineageComparison {
    * @param newIds takes a number of consecutive ids, and returns the first
    */
   LineageComparison(Image image, Survey survey, Instant now, IntToLongFunction newIds) {
+    this.clusterTable = image.table(ClusterTable.class);
     this.snapshotTable = image.table(SnapshotTable.class);
     this.volumeTable = image.table(VolumeTable.class);
     this.now = now;
@@ -250,6 +254,11 @@ final class LineageComparison {
         SnapshotRecord.found(new SnapshotId(newIds.applyAsLong(1)), volume, epoch, now);
     if (isDropped(told, epoch)) {
       return Step.of(new Change.Put(snapshot.in(deletedState(told, epoch))));
+    }
+    if (clusterTable.recovery().orElseThrow().hasDeadCopysetsIn(volume.pool())) {
+      return Step.of(
+          snapshot.damaged("part of it may have been in a copyset that has lost every replica"),
+          finding(volume, snapshot, "was taken after the backup and may be incomplete: delete it"));
     }
     return told.lowestEpoch <= epoch
         ? Step.of(

@@ -30,7 +30,6 @@ import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -58,6 +57,8 @@ import org.slf4j.MarkerFactory;
  * The best is whoever has the newest log, be it no member on record: the group may have taken it in
  * when nobody could tell the MDS any more, and written without the one that left.
  *
+ * <p>A copyset without any replica is given up instead ({@link DeadCopysets}).
+ *
  * <p>A store that comes back is told with its registration which of its replicas may not run any
  * more.
  */
@@ -81,6 +82,7 @@ public final class LostMajorities {
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final SnapshotAudits audits;
+  private final DeadCopysets deadCopysets;
   private final Set<CopysetId> told = new TreeSet<>();
   private boolean looking;
 
@@ -96,6 +98,7 @@ public final class LostMajorities {
     this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.commands = commands;
+    this.deadCopysets = new DeadCopysets(context, detector);
   }
 
   /** Whenever the image has been read. */
@@ -146,6 +149,7 @@ public final class LostMajorities {
     return context
         .gate()
         .read(() -> {
+          requireKnown(wanted);
           List<CopysetRecord> chosen = chosen(wanted);
           return new Losses(chosen.stream().map(this::describe).toList(), volumes(chosen));
         })
@@ -163,9 +167,17 @@ public final class LostMajorities {
           "not all chunkservers have reported to this MDS yet",
           "try again in a few seconds");
     }
-    Collection<CopysetRecord> all = topologyTable.copysets().values();
+    return topologyTable.copysets().values().stream()
+        .filter(copyset -> wanted.isEmpty() || wanted.contains(copyset.copyset().id()))
+        .filter(this::hasLostItsMajority)
+        .toList();
+  }
+
+  /** A dead copyset is known while a segment names it, so that the order can be repeated. */
+  private void requireKnown(Set<CopysetId> wanted) {
     wanted.stream()
-        .filter(id -> !topologyTable.copysets().containsKey(id))
+        .filter(
+            id -> !topologyTable.copysets().containsKey(id) && volumeTable.mappedChunks(id) == 0)
         .findFirst()
         .ifPresent(id -> {
           throw new KurveException(
@@ -173,10 +185,6 @@ public final class LostMajorities {
               id + " does not exist",
               "`kurve cluster status` names the affected copysets");
         });
-    return all.stream()
-        .filter(copyset -> wanted.isEmpty() || wanted.contains(copyset.copyset().id()))
-        .filter(this::hasLostItsMajority)
-        .toList();
   }
 
   /** A chunkserver of an earlier version does not tell it. */
@@ -233,21 +241,30 @@ public final class LostMajorities {
     return repairTable.retired().stream().map(Versioned::record).anyMatch(tombstone::equals);
   }
 
-  private ReplicaId best(CopysetRecord copyset) {
-    return holder(copyset)
-        .orElseThrow(() ->
-            new KurveException(
-                ErrorCode.REFUSED,
-                "none of the disks of "
-                    + copyset.copyset().id()
-                    + " is online with a complete replica",
-                "start the chunkserver of one of those disks"));
+  /**
+   * Empty if the copyset has lost every replica.
+   *
+   * @throws KurveException if no replica can continue, but one may be left
+   */
+  private Optional<ReplicaId> best(CopysetRecord copyset) {
+    Optional<ReplicaId> best = holder(copyset);
+    Optional<KurveException> obstacle =
+        best.isPresent() ? Optional.empty() : deadCopysets.obstacle(copyset);
+    if (obstacle.isPresent()) {
+      throw obstacle.get();
+    }
+    return best;
   }
 
   private String describe(CopysetRecord copyset) {
-    ReplicaId best = best(copyset);
-    return "%s continues from the replica on %s; abandoned: %s"
-        .formatted(copyset.copyset().id(), name(best), names(others(copyset, best)));
+    CopysetId id = copyset.copyset().id();
+    return best(copyset)
+        .map(best ->
+            "%s continues from the replica on %s; abandoned: %s"
+                .formatted(id, name(best), names(others(copyset, best))))
+        .orElseGet(() ->
+            "%s has no replica left: all its data is lost; abandoned permanently: %s"
+                .formatted(id, names(copyset.members())));
   }
 
   private List<String> volumes(List<CopysetRecord> copysets) {
@@ -288,18 +305,26 @@ public final class LostMajorities {
         .gate()
         .write(() -> {
           List<CopysetRecord> chosen = chosen(wanted);
+          List<CopysetRecord> dead = new ArrayList<>();
           for (CopysetRecord copyset : chosen) {
-            ReplicaId best = best(copyset);
-            for (ReplicaId other : others(copyset, best)) {
-              requireGone(other);
-              requireNotNewer(copyset, best, other);
-            }
+            best(copyset)
+                .ifPresentOrElse(best -> requireOthersGone(copyset, best), () -> dead.add(copyset));
+          }
+          if (!dead.isEmpty()) {
+            return new Decision<>(deadCopysets.giveUp(dead), () -> true);
           }
           return new Decision<>(
               chosen.stream().limit(AT_ONCE).flatMap(one -> next(one).stream()).toList(),
               () -> chosen.size() > AT_ONCE);
         })
         .thenCompose(more -> more ? order(wanted) : CompletableFuture.completedStage(true));
+  }
+
+  private void requireOthersGone(CopysetRecord copyset, ReplicaId best) {
+    for (ReplicaId other : others(copyset, best)) {
+      requireGone(other);
+      requireNotNewer(copyset, best, other);
+    }
   }
 
   /**
@@ -349,7 +374,7 @@ public final class LostMajorities {
   }
 
   private List<Change> next(CopysetRecord copyset) {
-    ReplicaId best = best(copyset);
+    ReplicaId best = best(copyset).orElseThrow();
     CopysetKey old = copyset.copyset();
     CopysetKey next = new CopysetKey(old.id(), new CopysetGeneration(old.generation().value() + 1));
     LOG.warn(

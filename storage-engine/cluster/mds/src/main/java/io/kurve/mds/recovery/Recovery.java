@@ -28,6 +28,7 @@ import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.repair.RepairTable;
 import io.kurve.mds.repair.RetiredRecord;
 import io.kurve.mds.state.Change;
+import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
@@ -68,6 +69,7 @@ import org.slf4j.LoggerFactory;
  *              not whole; a new term, above all others, begins
  *   members    each copyset has the members that its leader says; all copysets that there are have
  *              to be known before it goes on
+ *   give up    copysets that have lost every replica, if that was accepted ({@link DeadCopysets})
  *   format     a copy from before the upgrade gets the format that the copysets already use
  *   fence      nobody has a volume: who was given room after the copy was made writes where this
  *              store does not know of, and can't be told from others
@@ -89,7 +91,9 @@ public final class Recovery {
   /** Well below the number of writes that any store takes in one transaction. */
   static final int AT_ONCE = 50;
 
-  private static final String GIVEN_UP =
+  private static final String WAIT =
+      "wait: the recovery continues automatically; start the chunkservers that are down";
+  static final String GIVEN_UP =
       "the disk was declared permanently lost when the metadata store was recovered";
   private static final String BIN_IS_OLD =
       "the metadata store was recovered from an older copy, so its recycle bin may list a volume"
@@ -106,7 +110,9 @@ public final class Recovery {
   private final Grants grants;
   private final ChunkserverCommands commands;
   private final Runnable newTerm;
+  private final DeadCopysets deadCopysets;
   private String waitsFor = "the chunkservers";
+  private String remedy = WAIT;
   private boolean underWay;
 
   /** Another round would fail in the same way, so it ends the recovery for this term. */
@@ -133,6 +139,7 @@ public final class Recovery {
     this.grants = grants;
     this.commands = commands;
     this.newTerm = newTerm;
+    this.deadCopysets = new DeadCopysets(context, detector);
   }
 
   /** Whenever the image has been read. */
@@ -146,6 +153,7 @@ public final class Recovery {
   private void again(@Nullable Throwable failure) {
     if (failure != null && LeaderContext.cause(failure) instanceof KurveException known) {
       waitsFor = tooLarge == null ? known.text() : "a larger heap: " + known.text();
+      remedy = withoutQuorum().isEmpty() ? WAIT : DeadCopysets.REMEDY;
     }
     EventLoop.Timer _ =
         context
@@ -163,6 +171,30 @@ public final class Recovery {
   /** What holds it up; empty when nothing is to be recovered. */
   public Optional<String> waitsFor() {
     return clusterTable.isRecovering() ? Optional.of(waitsFor) : Optional.empty();
+  }
+
+  /** What the user can do about {@link #waitsFor}. */
+  public String remedy() {
+    return remedy;
+  }
+
+  private List<CopysetRecord> withoutQuorum() {
+    return topologyTable.copysets().values().stream()
+        .filter(copyset -> !detector.hasQuorumLately(copyset))
+        .toList();
+  }
+
+  private KurveException noLeader(CopysetId id) {
+    List<ChunkserverRecord> down =
+        withoutQuorum().stream()
+            .flatMap(copyset -> topologyTable.voters(copyset).stream())
+            .filter(disk -> !detector.beats(disk.replica()))
+            .distinct()
+            .toList();
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "a leader of " + id + (down.isEmpty() ? "" : "; down: " + names(down)),
+        "");
   }
 
   // ---- the order
@@ -221,13 +253,18 @@ public final class Recovery {
           "recover from the disks (docs/operate/recover-from-disks.md), or continue with `kurve recover --accept-loss`, which loses the newer names and settings");
     }
     return new Decision<>(
-        raise(behind.highest(), volumeTable.retentionClock(), context.now(), given).stream()
+        raise(
+                behind.highest(),
+                context.image(),
+                context.now(),
+                given.stream().map(disk -> disk.suspendedFor(GIVEN_UP)).toList())
+            .stream()
             .<Change>map(Change.Put::new)
             .toList(),
         () -> true);
   }
 
-  private static KurveException notHeardYet() {
+  static KurveException notHeardYet() {
     return new KurveException(
         ErrorCode.UNAVAILABLE,
         "not all chunkservers have reported to this MDS yet",
@@ -245,9 +282,22 @@ public final class Recovery {
         .collect(Collectors.joining(", "));
   }
 
-  /** The records that begin a recovery. */
+  /**
+   * The records that begin a recovery.
+   *
+   * @param lost the suspended records of the disks that are declared lost
+   */
   static List<StoredRecord> raise(
-      Seen seen, RetentionClockRecord clock, Instant now, List<ChunkserverRecord> lost) {
+      Seen seen, Image image, Instant now, List<ChunkserverRecord> lost) {
+    RetentionClockRecord clock = image.table(VolumeTable.class).retentionClock();
+    // Only its findings tell in which pools an unfinished recovery has given up copysets.
+    List<String> findings =
+        image
+            .table(ClusterTable.class)
+            .recovery()
+            .filter(earlier -> !earlier.done())
+            .map(RecoveryRecord::findings)
+            .orElse(List.of());
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
     long ids = seen.highestId() + MORE_IDS;
     LOG.warn("recovering the metadata store: raising all counters above {}", seen);
@@ -256,9 +306,9 @@ public final class Recovery {
     records.add(new IdCounterRecord(IdKind.GENERAL, ids));
     records.add(
         new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + MORE_IDS));
-    records.add(new RecoveryRecord(ids, now, false, List.of()));
+    records.add(new RecoveryRecord(ids, now, false, findings));
     records.add(new RetentionClockRecord(clock.observedMillis(), Optional.of(BIN_IS_OLD)));
-    lost.forEach(disk -> records.add(disk.suspendedFor(GIVEN_UP)));
+    records.addAll(lost);
     return records;
   }
 
@@ -267,7 +317,7 @@ public final class Recovery {
   private CompletionStage<Void> round() {
     return context
         .gate()
-        .write(() -> some(members()))
+        .write(this::decideCopysets)
         .thenCompose(left -> {
           if (left) {
             return done();
@@ -281,13 +331,19 @@ public final class Recovery {
         });
   }
 
+  /** The result says whether changes may be left. */
+  private Decision<Boolean> decideCopysets() {
+    List<Change> dead = deadCopysets.giveUp(deadCopysets.accepted());
+    return dead.isEmpty() ? some(members()) : new Decision<>(dead, () -> true);
+  }
+
   /**
    * Copysets may have been created after the copy was made, also on disks that the copy does not
    * know. Without their records their data would not be found, and a pool would be founded twice.
    */
   private void requireAllCopysets() {
     Set<CopysetId> known = new TreeSet<>(topologyTable.copysets().keySet());
-    known.addAll(copysetsOfRemovedPools());
+    known.addAll(removedCopysets());
     ClusterRecord cluster = clusterTable.cluster().orElseThrow();
     boolean unfounded = known.size() < cluster.copysets();
     List<ChunkserverRecord> silent =
@@ -333,8 +389,8 @@ public final class Recovery {
         });
   }
 
-  /** Only the removal of a pool leaves tombstones without a copyset. */
-  private Set<CopysetId> copysetsOfRemovedPools() {
+  /** Dead copysets and those of removed pools, which leave tombstones without a record. */
+  private Set<CopysetId> removedCopysets() {
     return repairTable.retired().stream()
         .map(old -> old.record().copyset().id())
         .filter(id -> !topologyTable.copysets().containsKey(id))
@@ -354,7 +410,7 @@ public final class Recovery {
         .filter(CopysetReport::leading)
         .forEach(report -> leaders.merge(report.copyset().id(), report, Recovery::later));
     List<Change> changes = new ArrayList<>();
-    leaders.keySet().removeAll(copysetsOfRemovedPools());
+    leaders.keySet().removeAll(removedCopysets());
     leaders.values().forEach(report -> members(report).ifPresent(changes::add));
     repairTable.moves().values().forEach(move -> changes.add(new Change.Remove(move)));
     repairTable.retired().stream()
@@ -416,9 +472,7 @@ public final class Recovery {
     return detector
         .leader(next)
         .map(leader -> context.soon(commands.contents(leader, next.copyset())))
-        .orElseGet(() ->
-            CompletableFuture.failedStage(
-                new KurveException(ErrorCode.UNAVAILABLE, "a leader of " + id, "")))
+        .orElseGet(() -> CompletableFuture.failedStage(noLeader(id)))
         .thenCompose(contents -> {
           try {
             found.add(id, contents);

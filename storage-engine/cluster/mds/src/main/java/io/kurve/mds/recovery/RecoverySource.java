@@ -19,7 +19,6 @@ import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.DrainRecord;
 import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.TopologyTable;
-import io.kurve.mds.volume.VolumeTable;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,13 +73,19 @@ public final class RecoverySource {
             })
             .map(copyset -> copyset.copyset().id())
             .toList();
+    List<CopysetId> dead =
+        image.table(TopologyTable.class).copysets().values().stream()
+            .filter(copyset -> copyset.members().stream().noneMatch(usable::contains))
+            .map(copyset -> copyset.copyset().id())
+            .toList();
     return lost.isEmpty() || missingDisks(present).isEmpty()
         ? Optional.empty()
         : Optional.of(
             "without "
                 + Recovery.names(missingDisks(present))
                 + ", there is no majority for "
-                + Names.of(lost));
+                + Names.of(lost)
+                + (dead.isEmpty() ? "" : "; all data of " + Names.of(dead) + " would be lost"));
   }
 
   List<ChunkserverRecord> missingDisks(Set<StoreId> present) {
@@ -89,7 +94,11 @@ public final class RecoverySource {
         .toList();
   }
 
-  /** The store then holds a cluster whose {@link Recovery} has begun. */
+  /**
+   * The store then holds a cluster whose {@link Recovery} has begun.
+   *
+   * @param lost the suspended records of the disks that are declared lost
+   */
   CompletionStage<Void> importInto(
       MetaStore store, List<Seen> reported, List<ChunkserverRecord> lost, Instant now) {
     ClusterTable cluster = image.table(ClusterTable.class);
@@ -101,11 +110,7 @@ public final class RecoverySource {
             new AttachmentId(cluster.reservedThrough(IdKind.ATTACHMENT)));
     List<StoredRecord> records =
         new ArrayList<>(
-            Recovery.raise(
-                reported.stream().reduce(own, Seen::raisedBy),
-                image.table(VolumeTable.class).retentionClock(),
-                now,
-                lost));
+            Recovery.raise(reported.stream().reduce(own, Seen::raisedBy), image, now, lost));
     // As removed disks, they are rebuilt at once, and then leave the status.
     lost.forEach(disk -> records.add(new DrainRecord(disk.id(), now, true)));
     return CopyImport.run(store, copy, records);

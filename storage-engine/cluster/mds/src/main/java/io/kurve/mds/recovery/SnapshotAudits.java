@@ -130,9 +130,8 @@ public final class SnapshotAudits {
 
   /** Replies whether there is more to decide. Each stage sees the changes of the stage before. */
   private Decision<Boolean> decide(CopysetKey copyset, List<Lineage> lineages) {
-    if (!Objects.requireNonNull(topologyTable.copysets().get(copyset.id()))
-        .copyset()
-        .equals(copyset)) {
+    CopysetRecord current = topologyTable.copysets().get(copyset.id());
+    if (current == null || !current.copyset().equals(copyset)) {
       return Decision.reply(false);
     }
     // A recovery of the metadata repeats flattens and drops itself, from all copysets.

@@ -3,8 +3,11 @@ package io.kurve.mds.repair;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.RebuildLimits;
+import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Table;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.CopysetRecord;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
@@ -67,5 +70,17 @@ public final class RepairTable implements Table {
 
   public RebuildLimits limits() {
     return limits;
+  }
+
+  /** The changes that remove a copyset and its move, and leave a tombstone for each member. */
+  public List<Change> removal(CopysetRecord copyset) {
+    List<Change> changes = new ArrayList<>(List.of(new Change.Remove(copyset)));
+    Optional.ofNullable(moves().get(copyset.copyset().id()))
+        .ifPresent(move -> changes.add(new Change.Remove(move)));
+    copyset
+        .members()
+        .forEach(
+            member -> changes.add(new Change.Put(new RetiredRecord(copyset.copyset(), member))));
+    return changes;
   }
 }

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
+import io.kurve.mds.volume.LostData;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord.State;
 import io.kurve.mds.volume.SnapshotTable;
@@ -25,11 +26,13 @@ final class Catalog {
   private final ClusterTable clusterTable;
   private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
+  private final LostData lostData;
 
   Catalog(Image image) {
     this.clusterTable = image.table(ClusterTable.class);
     this.snapshotTable = image.table(SnapshotTable.class);
     this.volumeTable = image.table(VolumeTable.class);
+    this.lostData = new LostData(image);
   }
 
   /**
@@ -112,6 +115,7 @@ final class Catalog {
    */
   void requireReadable(SnapshotRecord snapshot) {
     snapshot.requireIntact(fullName(snapshot));
+    lostData.requireIntact(snapshot, fullName(snapshot));
     if (!snapshotTable.unaudited().isEmpty()) {
       volumeTable.copysetsIn(snapshot).forEach(snapshotTable::requireAudited);
     }

@@ -128,13 +128,19 @@ final class CopysetCalls {
     return copyset != null && detector.hasQuorumLately(copyset);
   }
 
+  boolean isDead(CopysetId id) {
+    return topologyTable.isDead(id);
+  }
+
   /**
+   * Skips dead copysets. The caller must have checked that it needs none of their data.
+   *
    * @param refused what can't be done without the copysets
    * @throws KurveException UNAVAILABLE
    */
   void requireQuorums(String refused, Collection<CopysetId> copysets) {
     for (CopysetId copyset : copysets) {
-      if (!hasQuorum(copyset)) {
+      if (!isDead(copyset) && !hasQuorum(copyset)) {
         throw new KurveException(
             ErrorCode.UNAVAILABLE,
             refused + ": " + copyset + " has no quorum",
@@ -144,12 +150,12 @@ final class CopysetCalls {
     }
   }
 
-  /** The copysets whose current generation is not among those that have confirmed a step. */
+  /** The live copysets whose current generation is not among those that have confirmed a step. */
   List<CopysetId> unconfirmed(Collection<CopysetId> copysets, Set<CopysetKey> confirmed) {
     return copysets.stream()
         .filter(id -> {
           CopysetRecord copyset = topologyTable.copysets().get(id);
-          return copyset == null || !confirmed.contains(copyset.copyset());
+          return copyset != null && !confirmed.contains(copyset.copyset());
         })
         .toList();
   }

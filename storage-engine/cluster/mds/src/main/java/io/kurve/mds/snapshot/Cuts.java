@@ -16,6 +16,7 @@ import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.space.SnapshotAdmission;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.AttachmentTable;
+import io.kurve.mds.volume.LostData;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord.State;
 import io.kurve.mds.volume.SnapshotTable;
@@ -56,6 +57,7 @@ final class Cuts {
   private final AttachmentTable attachmentTable;
   private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
+  private final LostData lostData;
   private final Catalog catalog;
   private final CopysetCalls calls;
   private final Turns turns;
@@ -73,6 +75,7 @@ final class Cuts {
     this.attachmentTable = context.table(AttachmentTable.class);
     this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
+    this.lostData = new LostData(context.image());
     this.catalog = catalog;
     this.calls = calls;
     this.turns = turns;
@@ -264,6 +267,7 @@ final class Cuts {
               ? "delete a snapshot first"
               : "delete a snapshot, or flatten or delete a clone");
     }
+    lostData.requireIntact(volume);
     calls.requireQuorums(
         "volume " + volume.name() + " can't be snapshotted", volumeTable.everGranted(volume.id()));
   }
@@ -276,8 +280,8 @@ final class Cuts {
     List<Hold> holds = new ArrayList<>();
     for (SnapshotRecord snapshot : taking) {
       Lineage lineage = lineageAfter(snapshot);
-      volumeTable
-          .everGranted(snapshot.volume())
+      lostData
+          .liveCopysets(snapshot.volume())
           .forEach(copyset -> holds.add(new Hold(copyset, snapshot.epoch(), lineage)));
     }
     return CopysetCalls.all(

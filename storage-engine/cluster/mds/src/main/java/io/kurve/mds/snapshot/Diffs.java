@@ -112,6 +112,7 @@ final class Diffs {
     ChunkserverCommands commands = context.ports().commands();
     return CopysetCalls.all(
             query.copysets().stream()
+                .filter(copyset -> !calls.isDead(copyset))
                 .map(copyset ->
                     calls.query(
                         copyset,

@@ -146,7 +146,7 @@ final class Flattens {
     long allChunks =
         volumeTable.describe(volumeTable.volume(clone.volume()).orElseThrow()).mappedBytes()
             / Geometry.CHUNK_BYTES;
-    return Optional.of((int) Math.min(99, 100 * doneChunks / allChunks));
+    return Optional.of((int) Math.min(99, 100 * doneChunks / Math.max(1, allChunks)));
   }
 
   /** Works on every clone whose record says FLATTENING. */
@@ -215,6 +215,10 @@ final class Flattens {
     long index = Math.max(job.nextChunk, segment.index() * Geometry.CHUNKS_PER_SEGMENT);
     int place = (int) (index % Geometry.CHUNKS_PER_SEGMENT);
     CopysetId copyset = segment.copysets().get(place);
+    if (calls.isDead(copyset)) {
+      job.nextChunk = index + 1;
+      return CompletableFuture.completedStage(true);
+    }
     if (!calls.hasQuorum(copyset)) {
       return CompletableFuture.completedStage(false);
     }

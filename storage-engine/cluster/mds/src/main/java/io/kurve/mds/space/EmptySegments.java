@@ -12,10 +12,10 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentTable;
+import io.kurve.mds.volume.LostData;
 import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeTable;
@@ -24,7 +24,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -172,7 +171,9 @@ public final class EmptySegments {
             .isPresent()
         && attachmentTable.attachments(id).record().holdings().isEmpty()
         && !snapshotTable.hasSnapshots(id)
-        && snapshotTable.asClone(id).isEmpty();
+        && snapshotTable.asClone(id).isEmpty()
+        // A segment that such a volume returned would count as lost.
+        && !new LostData(context.image()).hasUnknownSegments(id);
   }
 
   private boolean isUnchanged(Check check) {
@@ -208,11 +209,14 @@ public final class EmptySegments {
   }
 
   private CompletionStage<List<Long>> chunksIn(CopysetId id, VolumeId volume) {
-    CopysetRecord copyset = Objects.requireNonNull(topologyTable.copysets().get(id));
-    return detector
-        .leaderLately(copyset)
-        .map(leader ->
-            context.soon(context.ports().commands().chunksOf(leader, copyset.copyset(), volume)))
+    // A dead copyset must fail the check: its segments would read as zeros once unmapped.
+    return Optional.ofNullable(topologyTable.copysets().get(id))
+        .flatMap(copyset ->
+            detector
+                .leaderLately(copyset)
+                .map(leader ->
+                    context.soon(
+                        context.ports().commands().chunksOf(leader, copyset.copyset(), volume))))
         .orElseGet(() ->
             CompletableFuture.failedStage(
                 new KurveException(

@@ -11,6 +11,7 @@ import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.PoolRecord;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.LostData;
 import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.VolumeRecord;
@@ -131,7 +132,7 @@ public final class SnapshotAdmission {
   private boolean isConfirmed(List<VolumeRecord> volumes, int polls) {
     List<CopysetId> unreported =
         volumes.stream()
-            .flatMap(volume -> volumeTable.everGranted(volume.id()).stream())
+            .flatMap(volume -> new LostData(context.image()).liveCopysets(volume.id()).stream())
             .distinct()
             .filter(copyset -> !hasReportedWithin(copyset, POLL_INTERVAL.multipliedBy(polls)))
             .toList();

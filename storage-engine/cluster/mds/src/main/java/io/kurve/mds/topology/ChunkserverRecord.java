@@ -39,6 +39,10 @@ public record ChunkserverRecord(
       RecordKind.fixedLayout(
           3, 3, ChunkserverRecord.class, ChunkserverRecord::write, ChunkserverRecord::read);
 
+  /** Stored in {@code suspended} and compared, so this text must never change. */
+  private static final String LOSS_ACCEPTED =
+      "the disk was declared permanently lost, and the loss of its data was accepted";
+
   public ChunkserverId id() {
     return replica.chunkserver();
   }
@@ -67,6 +71,14 @@ public record ChunkserverRecord(
         registered,
         Optional.of(why),
         labels);
+  }
+
+  public ChunkserverRecord withLossAccepted() {
+    return suspendedFor(LOSS_ACCEPTED);
+  }
+
+  public boolean isLossAccepted() {
+    return suspended.equals(Optional.of(LOSS_ACCEPTED));
   }
 
   @Override

@@ -18,6 +18,8 @@ import java.util.concurrent.CompletionStage;
  * Gets a command to a copyset's leader and repeats it, with growing and jittered pauses, until it
  * is done or not wanted any more: a copyset that has lost its quorum may take days to answer.
  *
+ * <p>A dead copyset gets no command, and the call ends without one.
+ *
  * <p>The first to be asked is who reported to lead; after a failure the members take turns with it.
  */
 public final class LeaderCall {
@@ -33,6 +35,7 @@ public final class LeaderCall {
   private int attempts;
   private String lastFailure = "no request was sent yet";
   private boolean dropped;
+  private boolean foundDead;
 
   private LeaderCall(
       LeaderContext context, FailureDetector detector, CopysetId copyset, Command command) {
@@ -65,6 +68,11 @@ public final class LeaderCall {
     return copyset;
   }
 
+  /** Whether the call has ended because the copyset is dead. */
+  public boolean foundDead() {
+    return foundDead;
+  }
+
   /** What became of the last attempt, for people. */
   public String lastFailure() {
     return lastFailure;
@@ -85,7 +93,7 @@ public final class LeaderCall {
     }
     Optional<CopysetRecord> record = Optional.ofNullable(topologyTable.copysets().get(copyset));
     if (record.isEmpty()) {
-      failed("the copyset is unknown");
+      endIfDead();
       return;
     }
     CompletableFuture<Void> answer = new CompletableFuture<>();
@@ -124,6 +132,22 @@ public final class LeaderCall {
             failed(target + ": " + text(failure));
           }
         });
+  }
+
+  private void endIfDead() {
+    var _ =
+        context
+            .gate()
+            .read(() -> topologyTable.isDead(copyset))
+            .whenComplete((isDead, failure) -> {
+              if (failure == null && isDead && !dropped) {
+                foundDead = true;
+                lastFailure = "the copyset has lost every replica";
+                boolean _ = done.complete(null);
+              } else {
+                failed("the metadata is being loaded");
+              }
+            });
   }
 
   private ReplicaId target(CopysetRecord record) {

@@ -134,7 +134,13 @@ public final class PoolGrowth {
   }
 
   private boolean isFounded(PoolLayout pool) {
-    return pool.copysets().size() >= initialCopysets(pool);
+    return pool.copysets().size() >= initialCopysets(pool)
+        || (!pool.copysets().isEmpty() && mayHaveDeadCopysets(pool));
+  }
+
+  /** Such a pool was founded before, and no longer waits for the disks of its bootstrap. */
+  private static boolean mayHaveDeadCopysets(PoolLayout pool) {
+    return pool.disks().stream().anyMatch(ChunkserverRecord::isLossAccepted);
   }
 
   private int initialCopysets(PoolLayout pool) {
@@ -142,7 +148,10 @@ public final class PoolGrowth {
   }
 
   private int foundingDisks(PoolLayout pool) {
-    return bootstrapOf(pool).map(ClusterRecord::chunkservers).orElse(pool.replicas());
+    return bootstrapOf(pool)
+        .filter(_ -> isFounded(pool) || !mayHaveDeadCopysets(pool))
+        .map(ClusterRecord::chunkservers)
+        .orElse(pool.replicas());
   }
 
   private Optional<ClusterRecord> bootstrapOf(PoolLayout pool) {
@@ -151,7 +160,8 @@ public final class PoolGrowth {
 
   /** The default pool is founded at a registration, before that disk's first heartbeat. */
   private List<Candidate> candidates(PoolLayout pool) {
-    boolean atBootstrap = bootstrapOf(pool).isPresent() && !isFounded(pool);
+    boolean atBootstrap =
+        bootstrapOf(pool).isPresent() && !isFounded(pool) && !mayHaveDeadCopysets(pool);
     return pool.disks().stream()
         .filter(disk -> atBootstrap ? disk.suspended().isEmpty() : detector.isAvailable(disk))
         .flatMap(disk ->

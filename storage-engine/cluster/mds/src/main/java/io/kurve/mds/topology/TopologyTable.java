@@ -151,6 +151,14 @@ public final class TopologyTable implements Table {
     return Collections.unmodifiableNavigableMap(copysets);
   }
 
+  /**
+   * Whether a copyset that a volume names has lost every replica, and was given up (rule 67). The
+   * answer is reliable only inside the gate, because an image that is being loaded lacks records.
+   */
+  public boolean isDead(CopysetId copyset) {
+    return !copysetById.containsKey(copyset);
+  }
+
   /** The copysets that have the replica as a voter or a learner, by id. */
   public Collection<CopysetRecord> copysetsOf(ReplicaId replica) {
     return Collections.unmodifiableCollection(

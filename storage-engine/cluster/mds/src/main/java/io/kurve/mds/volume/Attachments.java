@@ -68,6 +68,7 @@ public final class Attachments implements MetadataService {
   private final MetastoreBehind behind;
   private final Ground ground;
   private final SyncRounds syncs;
+  private final LostData lostData;
 
   /**
    * @param placement of a copyset, with addresses and leader
@@ -99,6 +100,7 @@ public final class Attachments implements MetadataService {
     this.behind = behind;
     this.ground = ground;
     this.syncs = syncs;
+    this.lostData = new LostData(context.image());
   }
 
   @Override
@@ -235,7 +237,10 @@ public final class Attachments implements MetadataService {
           "segment " + index + " is not in volume " + volume.name(),
           "stay within its " + volume.sizeBytes() + " bytes");
     }
-    return Optional.ofNullable(volumeTable.segmentsOf(volumeId).get(index)).map(SegmentRecord::map);
+    Optional<SegmentMap> segment =
+        Optional.ofNullable(volumeTable.segmentsOf(volumeId).get(index)).map(SegmentRecord::map);
+    lostData.requireIntact(volume, index, segment);
+    return segment;
   }
 
   private CompletionStage<Optional<SegmentMap>> map(
@@ -347,11 +352,14 @@ public final class Attachments implements MetadataService {
   private List<CopysetPlacement> informed(Collection<CopysetId> copysets) {
     return copysets.stream()
         .map(this::placement)
-        .filter(placement -> grants.isInformed(placement.copyset()))
+        .filter(placement -> placement.isDead() || grants.isInformed(placement.copyset()))
         .toList();
   }
 
   private CopysetPlacement placement(CopysetId id) {
+    if (topologyTable.isDead(id) && volumeTable.mappedChunks(id) > 0) {
+      return CopysetPlacement.dead(id);
+    }
     CopysetRecord copyset = topologyTable.copysets().get(id);
     if (copyset == null) {
       throw new KurveException(

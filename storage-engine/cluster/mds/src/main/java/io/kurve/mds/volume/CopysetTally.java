@@ -66,6 +66,10 @@ final class CopysetTally {
     byNumber.get(number).reserved += chunks;
   }
 
+  Stream<CopysetId> withMappedChunks() {
+    return byNumber.stream().filter(entry -> entry.mapped > 0).map(entry -> entry.id);
+  }
+
   long mapped(CopysetId id) {
     Entry entry = byId.get(id);
     return entry == null ? 0 : entry.mapped;

@@ -67,6 +67,10 @@ public final class Grants {
 
   private final Map<Place, LeaderCall> running = new TreeMap<>();
   private final Map<VolumeId, List<Waiter>> waiters = new TreeMap<>();
+
+  /** A dead copyset serves nobody, so it counts as having every grant (rule 67). */
+  private final Set<CopysetId> dead = new TreeSet<>();
+
   private final Set<VolumeId> foundShared = new TreeSet<>();
 
   public Grants(LeaderContext context, FailureDetector detector, ChunkserverCommands commands) {
@@ -210,7 +214,9 @@ public final class Grants {
 
   private boolean has(Place place, long revision) {
     CopysetRecord now = topologyTable.copysets().get(place.copyset());
-    return now != null && committed.has(place.volume(), now.copyset(), revision);
+    return now == null
+        ? dead.contains(place.copyset())
+        : committed.has(place.volume(), now.copyset(), revision);
   }
 
   private void send(Place place, long revision) {
@@ -246,8 +252,10 @@ public final class Grants {
         call.done()
             .thenRun(() -> {
               running.remove(place);
-              // A rotation changes the grant without changing its revision.
-              if (sent[0].key().equals(volumeTable.keyOf(place.volume()))) {
+              if (call.foundDead()) {
+                dead.add(place.copyset());
+              } else if (sent[0].key().equals(volumeTable.keyOf(place.volume()))) {
+                // A rotation changes the grant without changing its revision.
                 committed.put(place.volume(), sent[0].copyset(), sent[0].revision());
               }
               settle(place);

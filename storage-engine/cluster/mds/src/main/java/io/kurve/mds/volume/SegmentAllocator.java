@@ -280,13 +280,19 @@ public final class SegmentAllocator {
    * refused if the capacity that they leave is too little for the pool's volumes.
    *
    * @param addedBytes by how much the sizes of the pool's volumes grow with this request
-   * @throws KurveException NO_SPACE
+   * @throws KurveException NO_SPACE, or DATA_LOST for a dead copyset
    */
   public void reserve(String what, List<CopysetId> copysets, long addedBytes) {
     long capacityBefore = pool.capacity();
     Map<CopysetId, CopysetRecord> records = image.table(TopologyTable.class).copysets();
     Map<CopysetId, Candidate> known = new HashMap<>();
     for (int i = 0; i < copysets.size(); i++) {
+      if (image.table(TopologyTable.class).isDead(copysets.get(i))) {
+        throw new KurveException(
+            ErrorCode.DATA_LOST,
+            what + " needs a copyset that has lost every replica",
+            "create a new volume of that size, and copy the data");
+      }
       Optional<Candidate> place =
           Optional.ofNullable(records.get(copysets.get(i)))
               .map(

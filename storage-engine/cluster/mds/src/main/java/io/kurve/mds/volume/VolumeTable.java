@@ -306,6 +306,11 @@ public final class VolumeTable implements Table {
     return tally.reserved(copyset);
   }
 
+  /** The copysets that any segment names. */
+  Stream<CopysetId> mappedCopysets() {
+    return tally.withMappedChunks();
+  }
+
   /** The reserved chunks, and those that become reserved when their volumes grow. */
   public long mappedChunks(CopysetId copyset) {
     return tally.mapped(copyset);

@@ -39,7 +39,9 @@ public final class CopysetCommand {
         "Writes that only the lost disks held are lost, even if those disks come back:"
             + " their replicas are removed. First try to bring one of the disks back. Make sure"
             + " that the chunkservers of the lost disks are not still running, cut off from the"
-            + " MDS. Without --accept-loss, the command only shows what would be lost."
+            + " MDS. Without --accept-loss, the command only shows what would be lost.",
+        "A copyset without any replica is given up with all its data, but only after `kurve disk"
+            + " remove` for each of its disks. Those disks can never rejoin."
       },
       mixinStandardHelpOptions = true)
   int recover(
@@ -80,10 +82,9 @@ public final class CopysetCommand {
         + "\n"
         + (losses.volumes().isEmpty()
             ? "no volume has data in these copysets"
-            : "these volumes may be missing their latest writes: "
-                + String.join(", ", losses.volumes()))
+            : "these volumes may lose data: " + String.join(", ", losses.volumes()))
         + (recovered
-            ? "\nthe copysets resume within seconds; check the volumes' file systems"
+            ? "\nthe copysets with a replica resume within seconds; check `kurve cluster status` and the volumes' file systems"
             : "\nnothing was changed; to recover and accept this loss, pass --accept-loss");
   }
 
