@@ -212,7 +212,8 @@ final class CompatibilityIT {
 
   @ForEachRelease(since = Release.FOURTH)
   void theCommandsOfStandbysAndFoldersKeepTheirKeysAndExitCodes(Release release) throws Exception {
-    Path share = Files.createDirectories(folder.resolve("nas/kurve-backups")).getParent();
+    Path share = folder.resolve("nas");
+    Files.createDirectories(share.resolve("kurve-backups"));
     assertSameOutput(release.build(), CommandTour.standbysAndFolders(share));
   }
 
