@@ -1,5 +1,6 @@
 package io.kurve.protocol.control;
 
+import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.v1.Address;
 import io.kurve.protocol.v1.HeartbeatRequest;
@@ -27,7 +28,8 @@ record Reporter(String role, String name) {
               new Reporter(CHUNKSERVER, Long.toString(heartbeat.getReplica().getChunkserverId())));
       case MetaserverHeartbeatRequest heartbeat -> {
         Address address = heartbeat.getMetaserver().getAddress();
-        yield Optional.of(new Reporter(METASERVER, address.getHost() + ":" + address.getPort()));
+        String name = new HostAndPort(address.getHost(), address.getPort()).toString();
+        yield Optional.of(new Reporter(METASERVER, name));
       }
       case ReportHostRequest report -> Optional.of(new Reporter(VOLUME_HOST, report.getHost()));
       // Embedded clients and metaservers renew attachments too.
