@@ -11,10 +11,10 @@ spec:
     spec:
       # Not anti-affinity: a roll and a drain need space for one more, also with a single node.
       topologySpreadConstraints: "${spread}"
-      # It has no disk: there is no reason to wait five minutes for a dead node.
+      # A metaserver has no disk. If all of them share a dead node, the failover of shared claims waits for their successors.
       tolerations:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 60}
-        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 60}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
       containers:
         - name: kurve
           args:
