@@ -23,7 +23,8 @@ final class StaleAliases {
 
   /**
    * Returns the stale members that are not ready. If there are none, and a member with the right
-   * addresses is stuck, returns the ready ones: a leader must dial a peer to send a snapshot.
+   * addresses is stuck, returns the ready ones: a leader must dial a peer to send a snapshot. If
+   * two members fail, the new template may be at fault, so the remaining member stays.
    */
   static List<Pod> blocking(StatefulSet set, List<Pod> members, Instant now) {
     Map<String, String> wanted = addressesByHost(set.getSpec().getTemplate().getSpec());
@@ -36,12 +37,13 @@ final class StaleAliases {
     boolean stuck =
         present.size() == set.getSpec().getReplicas()
             && present.stream().allMatch(pod -> hadTimeToStart(pod, now))
-            && present.stream().anyMatch(StaleAliases::failsItsProbe);
+            && present.stream().filter(StaleAliases::failsItsProbe).count() == 1;
     return stuck ? stale : List.of();
   }
 
   private static boolean isStale(Pod pod, Map<String, String> wanted) {
     return addressesByHost(pod.getSpec()).entrySet().stream()
+        .filter(alias -> alias.getKey().endsWith(".svc"))
         .anyMatch(alias ->
             !wanted.getOrDefault(alias.getKey(), alias.getValue()).equals(alias.getValue()));
   }

@@ -69,6 +69,20 @@ class ServiceAddressesApiTest extends WorldFixture {
     assertAddressesAreCurrent();
   }
 
+  @Test
+  void theLastReadyMemberStaysIfTwoNewMembersFail() {
+    ready();
+    replaceService("etcd-0");
+    world.broken = name -> name.contains("-etcd-");
+    for (int round = 1; round <= 4; round++) {
+      world.later = Duration.ofMinutes(2L * round);
+      world.passes(2);
+      world.pods(PodRole.ETCD).stream().filter(this::isCurrent).forEach(this::failProbe);
+    }
+
+    assertThat(world.pods(PodRole.ETCD)).hasSize(3).filteredOn(this::isCurrent).hasSize(2);
+  }
+
   private void assertAddressesAreCurrent() {
     assertThat(hostsFile())
         .containsExactlyElementsOf(
