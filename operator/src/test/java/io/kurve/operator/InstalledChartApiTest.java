@@ -33,7 +33,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class InstalledChartApiTest {
   private static final String INSTALL = " --create-namespace --skip-crds";
   private static final String PROFILES_CRD = "crd/storageprofiles.cdi.kubevirt.io";
-  private static final String ON_ONE_NODE = "[ReadWriteOnce] Block, [ReadWriteOnce] Filesystem";
+  private static final String ON_ONE_NODE = "[ReadWriteOnce] Filesystem, [ReadWriteOnce] Block";
+  private static final String MIGRATABLE =
+      "csi-clone: [ReadWriteMany] Block, [ReadWriteOnce] Block, [ReadWriteOnce] Filesystem";
 
   /** Release 0.6.0, whose chart owns the profiles of the classes for virtual machines. */
   private static final String WITH_PROFILES = "48e65f1f";
@@ -96,7 +98,7 @@ class InstalledChartApiTest {
 
     assertThat(List.of("kurve-vm", "kurve-vm-ssd"))
         .map(this::settings)
-        .containsOnly("csi-clone: [ReadWriteMany] Block, " + ON_ONE_NODE);
+        .containsOnly(MIGRATABLE);
     succeed("upgrade " + RELEASE + " " + values);
     assertThat(List.of("kurve-vm", "kurve-scratch", "kurve-scratch-ssd"))
         .allMatch(name -> settings(name).startsWith("csi-clone"));
@@ -148,7 +150,7 @@ class InstalledChartApiTest {
                 "kurve-vm", "kurve-ext4", "kurve-xfs", "kurve-block", "kurve-shared", "foreign"))
         .map(this::settings)
         .containsExactly(
-            "csi-clone: [ReadWriteMany] Block, " + ON_ONE_NODE,
+            MIGRATABLE,
             "copy: " + ON_ONE_NODE,
             "unset: [ReadWriteOnce] Filesystem",
             "unset: " + ON_ONE_NODE,

@@ -88,7 +88,10 @@ public final class StorageProfiles {
     }
   }
 
-  /** CDI takes the first kind that fits a DataVolume. */
+  /**
+   * CDI takes the first kind that fits a DataVolume. An import into a device needs a setting of the
+   * container runtime, so only migratable classes prefer devices.
+   */
   private static List<Map<String, Object>> claimKinds(Map<String, String> parameters) {
     if (StorageClassParameters.askForSharedFileSystem(parameters)) {
       return List.of(claimKind("ReadWriteMany", "Filesystem"));
@@ -97,7 +100,7 @@ public final class StorageProfiles {
     Map<String, Object> fileSystem = claimKind("ReadWriteOnce", "Filesystem");
     return "true".equals(parameters.get(StorageClassParameters.MIGRATABLE))
         ? List.of(claimKind("ReadWriteMany", "Block"), device, fileSystem)
-        : List.of(device, fileSystem);
+        : List.of(fileSystem, device);
   }
 
   private static Map<String, Object> claimKind(String accessMode, String volumeMode) {
