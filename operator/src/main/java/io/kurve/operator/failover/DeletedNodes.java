@@ -60,6 +60,8 @@ final class DeletedNodes {
         found.stream()
             .flatMap(host -> host.volumes().stream())
             .map(StorageHandle::cluster)
+            // Without failover, the host stays, and the search would repeat in every pass.
+            .filter(id -> clusters.of(id).map(view -> view.spec().enabled()).orElse(true))
             .collect(Collectors.toSet());
     lastPass = heartbeats;
     if (full) {
