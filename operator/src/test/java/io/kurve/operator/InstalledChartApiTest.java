@@ -96,9 +96,7 @@ class InstalledChartApiTest {
     succeed("upgrade " + RELEASE + " " + values);
     new StorageProfiles(operator).reconcile();
 
-    assertThat(List.of("kurve-vm", "kurve-vm-ssd"))
-        .map(this::settings)
-        .containsOnly(MIGRATABLE);
+    assertThat(List.of("kurve-vm", "kurve-vm-ssd")).map(this::settings).containsOnly(MIGRATABLE);
     succeed("upgrade " + RELEASE + " " + values);
     assertThat(List.of("kurve-vm", "kurve-scratch", "kurve-scratch-ssd"))
         .allMatch(name -> settings(name).startsWith("csi-clone"));
