@@ -193,7 +193,8 @@ final class DiskLossHistoriesTest {
         disksIn(reason.text())
             .forEach(disk -> cluster.await(cluster.mds.services().maintenance().removeDisk(disk)));
       }
-      finish(cluster.mds.services().recovery().recoverCopysets(Set.of(), true));
+      // After a refusal, the user reads the status again.
+      var _ = finish(cluster.mds.services().recovery().recoverCopysets(Set.of(), true));
     } else if (remedy.contains("start the missing chunkservers")) {
       admin.addDisk(Pool.DEFAULT, "", SLOTS);
     }
