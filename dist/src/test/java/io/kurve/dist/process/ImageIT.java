@@ -86,9 +86,15 @@ final class ImageIT {
         echo "the file is equal"
         """;
 
+    // Not --privileged, for which Docker 20.10 also demands capabilities that the machine may lack.
     assertThat(
             dockerRun(
-                "--privileged",
+                "--cap-add=SYS_ADMIN",
+                "--security-opt=seccomp=unconfined",
+                "--security-opt=apparmor=unconfined",
+                "--device=/dev/fuse",
+                "--device=/dev/loop-control",
+                "--device-cgroup-rule=b 7:* rmw",
                 "--user=0",
                 "--volume=" + data + ":/data",
                 "--entrypoint=sh",
