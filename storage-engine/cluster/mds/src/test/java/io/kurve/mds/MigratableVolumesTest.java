@@ -235,6 +235,7 @@ class MigratableVolumesTest {
     assertThat(
             cluster.chunkservers.copysets.values().stream()
                 .flatMap(copyset -> Stream.ofNullable(copyset.grants.get(disk.id()))))
+        .as("the copysets' grants")
         .isNotEmpty()
         .allSatisfy(grant -> assertThat(grant.admitted()).containsExactly(opened.attachment()));
     assertThat(holders()).hasSize(1);
