@@ -27,6 +27,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The only disk of a pool with one replica is lost. The default pool has three replicas. */
 final class DeadCopysetsTest {
   private static final String SCRATCH = "scratch";
+  private static final Pattern COPYSET_ID = Pattern.compile("\\bcopyset-(\\d+)");
 
   private final TestCluster cluster = TestCluster.started(3, 4);
   private final PoolAdmin admin = new PoolAdmin(cluster);
@@ -108,7 +111,7 @@ final class DeadCopysetsTest {
     cluster.run(Duration.ofSeconds(30));
     assertThat(admin.reasons()).singleElement().matches(r -> r.cure().contains("copyset recover"));
 
-    cluster.await(recoverCopysets(true));
+    giveUpCopysets();
 
     assertThat(cluster.recoverMetadata().findings()).anyMatch(line -> line.contains(SCRATCH));
     assertIsLost(cluster.open("damaged", "host"), 1);
@@ -149,6 +152,26 @@ final class DeadCopysetsTest {
     cluster.restart(disk);
 
     cluster.until(() -> disk.unconfirmed.isPresent());
+  }
+
+  @Test
+  void rule67AnOrderMustNameAllCopysetsOfARemovedDisk() {
+    Set<CopysetId> one = Set.of(copysetOfDamaged());
+    cluster.stop(disk);
+    cluster.run(Duration.ofSeconds(12));
+    removeDisk();
+
+    assertThat(
+            List.of(recoverCopysets(true), recoverCopysets(one, false), recoverCopysets(one, true)))
+        .map(cluster::refusal)
+        .allSatisfy(refusal -> {
+          assertThat(refusal.code()).isEqualTo(ErrorCode.REFUSED);
+          assertThat(copysetsIn(refusal.cure())).containsAll(one).hasSizeGreaterThan(1);
+        });
+
+    cluster.restart(disk);
+    cluster.run(Duration.ofSeconds(5));
+    assertThat(user.read("damaged", 0)).containsExactly("data");
   }
 
   @Test
@@ -247,7 +270,7 @@ final class DeadCopysetsTest {
       cluster.await(cluster.mds.services().maintenance().removeDisk(lost));
     }
     cluster.run(Duration.ofSeconds(12));
-    cluster.await(recoverCopysets(true));
+    giveUpCopysets();
     assertThat(damageReport()).contains("file system files");
 
     cluster.await(files.deleteFileSystem(id, Optional.of(Duration.ZERO), true));
@@ -278,7 +301,7 @@ final class DeadCopysetsTest {
     cluster.stop(disk);
     cluster.run(Duration.ofSeconds(12));
     removeDisk();
-    cluster.await(recoverCopysets(true));
+    giveUpCopysets();
   }
 
   private void removeDisk() {
@@ -286,7 +309,24 @@ final class DeadCopysetsTest {
   }
 
   private CompletionStage<Losses> recoverCopysets(boolean confirmed) {
-    return cluster.mds.services().recovery().recoverCopysets(Set.of(), confirmed);
+    return recoverCopysets(Set.of(), confirmed);
+  }
+
+  private CompletionStage<Losses> recoverCopysets(Set<CopysetId> named, boolean confirmed) {
+    return cluster.mds.services().recovery().recoverCopysets(named, confirmed);
+  }
+
+  private void giveUpCopysets() {
+    String remedy = cluster.refusal(recoverCopysets(true)).cure();
+    cluster.await(recoverCopysets(copysetsIn(remedy), true));
+  }
+
+  static Set<CopysetId> copysetsIn(String text) {
+    return COPYSET_ID
+        .matcher(text)
+        .results()
+        .map(match -> new CopysetId(Long.parseLong(match.group(1))))
+        .collect(Collectors.toSet());
   }
 
   private CopysetId copysetOfDamaged() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FailureDomain;
@@ -193,10 +194,21 @@ final class DiskLossHistoriesTest {
         disksIn(reason.text())
             .forEach(disk -> cluster.await(cluster.mds.services().maintenance().removeDisk(disk)));
       }
-      // After a refusal, the user reads the status again.
-      var _ = finish(cluster.mds.services().recovery().recoverCopysets(Set.of(), true));
+      recoverCopysets(Set.of());
     } else if (remedy.contains("start the missing chunkservers")) {
       admin.addDisk(Pool.DEFAULT, "", SLOTS);
+    }
+  }
+
+  /** After a refusal that names no copysets, the user reads the status again. */
+  private void recoverCopysets(Set<CopysetId> named) {
+    CompletableFuture<?> answer =
+        finish(cluster.mds.services().recovery().recoverCopysets(named, true));
+    if (named.isEmpty() && answer.isCompletedExceptionally()) {
+      Set<CopysetId> dead = DeadCopysetsTest.copysetsIn(cluster.refusal(answer).cure());
+      if (!dead.isEmpty()) {
+        recoverCopysets(dead);
+      }
     }
   }
 

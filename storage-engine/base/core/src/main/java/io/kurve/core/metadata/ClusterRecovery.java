@@ -34,7 +34,7 @@ public interface ClusterRecovery {
    * left of each, in a new generation. What only the others had is lost then, also when they come
    * back.
    *
-   * @param copysets none: all that have no majority
+   * @param copysets none: all that have no majority. A copyset without any replica must be named
    * @param confirmed false: only says what it would do
    */
   CompletionStage<Losses> recoverCopysets(Set<CopysetId> copysets, boolean confirmed);

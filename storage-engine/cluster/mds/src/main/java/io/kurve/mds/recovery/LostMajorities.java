@@ -151,6 +151,9 @@ public final class LostMajorities {
         .read(() -> {
           requireKnown(wanted);
           List<CopysetRecord> chosen = chosen(wanted);
+          if (!wanted.isEmpty()) {
+            requireNamed(withoutReplica(chosen), wanted);
+          }
           return new Losses(chosen.stream().map(this::describe).toList(), volumes(chosen));
         })
         .thenCompose(losses ->
@@ -263,7 +266,7 @@ public final class LostMajorities {
             "%s continues from the replica on %s; abandoned: %s"
                 .formatted(id, name(best), names(others(copyset, best))))
         .orElseGet(() ->
-            "%s has no replica left: all its data is lost; abandoned permanently: %s"
+            "%s has no replica left: if the command names it, all its data is lost; abandoned permanently: %s"
                 .formatted(id, names(copyset.members())));
   }
 
@@ -305,11 +308,11 @@ public final class LostMajorities {
         .gate()
         .write(() -> {
           List<CopysetRecord> chosen = chosen(wanted);
-          List<CopysetRecord> dead = new ArrayList<>();
           for (CopysetRecord copyset : chosen) {
-            best(copyset)
-                .ifPresentOrElse(best -> requireOthersGone(copyset, best), () -> dead.add(copyset));
+            best(copyset).ifPresent(best -> requireOthersGone(copyset, best));
           }
+          List<CopysetRecord> dead = withoutReplica(chosen);
+          requireNamed(dead, wanted);
           if (!dead.isEmpty()) {
             return new Decision<>(deadCopysets.giveUp(dead), () -> true);
           }
@@ -318,6 +321,46 @@ public final class LostMajorities {
               () -> chosen.size() > AT_ONCE);
         })
         .thenCompose(more -> more ? order(wanted) : CompletableFuture.completedStage(true));
+  }
+
+  private List<CopysetRecord> withoutReplica(List<CopysetRecord> copysets) {
+    return copysets.stream().filter(copyset -> best(copyset).isEmpty()).toList();
+  }
+
+  /**
+   * A removed disk may only be restarting, so an order for another failure must not give its
+   * copysets up. Giving one copyset up also suspends its disks, which other copysets may need.
+   */
+  private void requireNamed(List<CopysetRecord> dead, Set<CopysetId> wanted) {
+    if (dead.isEmpty()) {
+      return;
+    }
+    // The remedy for an order without names covers one failure, not all of them.
+    List<CopysetRecord> affected = sharingDisks(wanted.isEmpty() ? dead.subList(0, 1) : dead);
+    List<CopysetId> ids = affected.stream().map(copyset -> copyset.copyset().id()).toList();
+    if (!wanted.containsAll(ids)) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "the copysets without a replica on %s are given up only if the command names all of them"
+              .formatted(names(members(affected))),
+          "start the chunkservers, or name only other copysets; if the disks are permanently lost, give up their copysets, which `kurve copyset recover` lists: `kurve copyset recover --accept-loss %s`"
+              .formatted(ids.stream().map(CopysetId::toString).collect(Collectors.joining(" "))));
+    }
+  }
+
+  /** Adds the copysets without an online replica that share a disk, directly or through others. */
+  private List<CopysetRecord> sharingDisks(List<CopysetRecord> copysets) {
+    Set<ReplicaId> disks = Set.copyOf(members(copysets));
+    List<CopysetRecord> wider =
+        topologyTable.copysets().values().stream()
+            .filter(copyset -> copyset.members().stream().anyMatch(disks::contains))
+            .filter(copyset -> hasLostItsMajority(copyset) && holder(copyset).isEmpty())
+            .toList();
+    return wider.size() > copysets.size() ? sharingDisks(wider) : copysets;
+  }
+
+  private static List<ReplicaId> members(List<CopysetRecord> copysets) {
+    return copysets.stream().flatMap(copyset -> copyset.members().stream()).distinct().toList();
   }
 
   private void requireOthersGone(CopysetRecord copyset, ReplicaId best) {

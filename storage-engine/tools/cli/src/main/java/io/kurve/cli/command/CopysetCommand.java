@@ -41,7 +41,8 @@ public final class CopysetCommand {
             + " that the chunkservers of the lost disks are not still running, cut off from the"
             + " MDS. Without --accept-loss, the command only shows what would be lost.",
         "A copyset without any replica is given up with all its data, but only after `kurve disk"
-            + " remove` for each of its disks. Those disks can never rejoin."
+            + " remove` for each of its disks, and only if you name all such copysets of those"
+            + " disks. Those disks can never rejoin."
       },
       mixinStandardHelpOptions = true)
   int recover(
