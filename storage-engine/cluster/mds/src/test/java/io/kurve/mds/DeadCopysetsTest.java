@@ -175,6 +175,24 @@ final class DeadCopysetsTest {
   }
 
   @Test
+  void rule67ADiskThatIsSuspendedForOlderDataIsNotDeclaredLost() {
+    cluster.stop(disk);
+    cluster.run(Duration.ofSeconds(12));
+    disk.seen = Disk.seen(0, 0, 0, 1);
+    cluster.restart(disk);
+    cluster.until(() -> disk.unconfirmed.isPresent());
+    cluster.awaitCurrentCopies();
+    recoverFromDisks();
+
+    assertThat(cluster.refusal(recoverCopysets(true)).cure()).contains("kurve disk remove");
+
+    removeDisk();
+    giveUpCopysets();
+    cluster.run(Duration.ofSeconds(30));
+    assertIsLost(cluster.open("damaged", "host"), 0);
+  }
+
+  @Test
   void aWaitingFenceAndAWaitingPurgeEnd() {
     Volume deleted = admin.create("deleted", 16 * MIB, SCRATCH);
     user.write("deleted", "data", 0);

@@ -114,8 +114,12 @@ public final class DeadCopysets {
 
   private boolean isDeclaredLost(ChunkserverRecord disk) {
     boolean isGone = detector.isOffline(disk.id()) && !detector.isStarting(disk.id());
+    // The MDS also suspends a disk by itself, if its data is older than what it had reported.
+    boolean isGivenUp =
+        disk.isLossAccepted() || disk.suspended().equals(Optional.of(Recovery.GIVEN_UP));
     return (isRemoved(disk) && isGone)
-        || (disk.suspended().isPresent() && (isRemoved(disk) || clusterTable.isRecovering()));
+        || (isRemoved(disk) && disk.suspended().isPresent())
+        || (isGivenUp && clusterTable.isRecovering());
   }
 
   private boolean isRemoved(ChunkserverRecord disk) {

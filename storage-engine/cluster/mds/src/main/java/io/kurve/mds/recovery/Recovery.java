@@ -93,8 +93,11 @@ public final class Recovery {
 
   private static final String WAIT =
       "wait: the recovery continues automatically; start the chunkservers that are down";
+
+  /** Stored as the reason for a suspension and compared, so this text must never change. */
   static final String GIVEN_UP =
       "the disk was declared permanently lost when the metadata store was recovered";
+
   private static final String BIN_IS_OLD =
       "the metadata store was recovered from an older copy, so its recycle bin may list a volume"
           + " that has since been restored";
