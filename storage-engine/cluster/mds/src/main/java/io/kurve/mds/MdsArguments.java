@@ -173,7 +173,7 @@ record MdsArguments(
   private static final Option<String> ACCEPT_LOSS =
       Option.flag(
               "--accept-loss",
-              "recover even if a copyset has no majority without the lost disks, and give up copysets that have no replica left")
+              "recover even if a copyset has no majority without the lost disks, and give up copysets that have no replica left if --lost has the ids of their disks")
           .onlyWith(FROM_DISKS);
 
   private static final List<Option<?>> ETCD_OPTIONS =

@@ -193,6 +193,18 @@ final class DeadCopysetsTest {
   }
 
   @Test
+  void rule67ALeftoverDiskNameGivesNoCopysetUp() {
+    loseDiskAndStore();
+
+    startFromDisks("disk-4");
+
+    assertThat(admin.reasons()).anyMatch(r -> r.cure().endsWith("--lost " + disk.id.orElseThrow()));
+    cluster.restart(disk);
+    cluster.run(Duration.ofSeconds(40));
+    assertThat(user.read("damaged", 0)).containsExactly("data");
+  }
+
+  @Test
   void aWaitingFenceAndAWaitingPurgeEnd() {
     Volume deleted = admin.create("deleted", 16 * MIB, SCRATCH);
     user.write("deleted", "data", 0);
@@ -303,10 +315,14 @@ final class DeadCopysetsTest {
   }
 
   private void startFromDisks() {
+    startFromDisks(disk.id.orElseThrow().toString());
+  }
+
+  private void startFromDisks(String lost) {
     cluster.cutMdsOff();
     cluster
         .replaceMds()
-        .startFromDisks(new DiskRecoveryOrder(TestCluster.CLUSTER, Set.of("disk-4"), true));
+        .startFromDisks(new DiskRecoveryOrder(TestCluster.CLUSTER, Set.of(lost), true));
     cluster.run(Duration.ofSeconds(40));
   }
 

@@ -187,12 +187,7 @@ public final class DiskRecovery {
     List<ChunkserverRecord> awaited =
         missing.stream().filter(disk -> !order.givesUp(disk, missing)).toList();
     if (!awaited.isEmpty()) {
-      throw waiting(
-          "waiting for " + Recovery.names(awaited),
-          "start the chunkservers; if these disks are permanently lost, restart the MDS with --from-disks --lost "
-              + missing.stream()
-                  .map(disk -> disk.id().toString())
-                  .collect(Collectors.joining(",")));
+      throw waiting("waiting for " + Recovery.names(awaited), declareLost(missing));
     }
     Optional<String> loss = source.lostMajorities(present);
     if (loss.isPresent() && !order.acceptLoss()) {
@@ -200,10 +195,27 @@ public final class DiskRecovery {
           loss.get(),
           "bring one of the disks back; or restart the MDS with --accept-loss added, and then run `kurve copyset recover`");
     }
+    List<ChunkserverRecord> namedOnly =
+        source.disksOfDeadCopysets(present).stream()
+            .filter(disk -> !order.namesById(disk))
+            .toList();
+    if (!namedOnly.isEmpty()) {
+      throw waiting(
+          "copysets would lose all their data with %s, so each of these disks must be declared lost by its id"
+              .formatted(Recovery.names(namedOnly)),
+          declareLost(missing));
+    }
     return missing.stream()
         .map(disk ->
-            order.acceptLoss() ? disk.withLossAccepted() : disk.suspendedFor(Recovery.GIVEN_UP))
+            order.acceptLoss() && order.namesById(disk)
+                ? disk.withLossAccepted()
+                : disk.suspendedFor(Recovery.GIVEN_UP))
         .toList();
+  }
+
+  private static String declareLost(List<ChunkserverRecord> missing) {
+    return "start the chunkservers; if these disks are permanently lost, restart the MDS with --from-disks --lost "
+        + missing.stream().map(disk -> disk.id().toString()).collect(Collectors.joining(","));
   }
 
   private long revisionOn(ReplicaId disk) {

@@ -21,10 +21,14 @@ public record DiskRecoveryOrder(ClusterId cluster, Set<String> lost, boolean acc
    * is missing.
    */
   boolean givesUp(ChunkserverRecord disk, List<ChunkserverRecord> missing) {
-    return lost.contains(disk.id().toString())
-        || lost.contains(Long.toString(disk.id().value()))
+    return namesById(disk)
         || (lost.contains(disk.diskName())
             && missing.stream().filter(other -> other.diskName().equals(disk.diskName())).count()
                 == 1);
+  }
+
+  /** Unlike a name, an id that is left from an earlier order can't mean the disk's replacement. */
+  boolean namesById(ChunkserverRecord disk) {
+    return lost.contains(disk.id().toString()) || lost.contains(Long.toString(disk.id().value()));
   }
 }

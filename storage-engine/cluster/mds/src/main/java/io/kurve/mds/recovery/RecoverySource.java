@@ -16,6 +16,7 @@ import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.DrainRecord;
 import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.TopologyTable;
@@ -60,11 +61,7 @@ public final class RecoverySource {
 
   /** Says which copysets have no majority with only these stores. */
   public Optional<String> lostMajorities(Set<StoreId> present) {
-    Set<ReplicaId> usable =
-        expectedDisks().stream()
-            .map(ChunkserverRecord::replica)
-            .filter(replica -> present.contains(replica.store()))
-            .collect(Collectors.toSet());
+    Set<ReplicaId> usable = usable(present);
     List<CopysetId> lost =
         image.table(TopologyTable.class).copysets().values().stream()
             .filter(copyset -> {
@@ -74,10 +71,7 @@ public final class RecoverySource {
             .map(copyset -> copyset.copyset().id())
             .toList();
     List<CopysetId> dead =
-        image.table(TopologyTable.class).copysets().values().stream()
-            .filter(copyset -> copyset.members().stream().noneMatch(usable::contains))
-            .map(copyset -> copyset.copyset().id())
-            .toList();
+        deadCopysets(present).stream().map(copyset -> copyset.copyset().id()).toList();
     return lost.isEmpty() || missingDisks(present).isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -86,6 +80,28 @@ public final class RecoverySource {
                 + ", there is no majority for "
                 + Names.of(lost)
                 + (dead.isEmpty() ? "" : "; all data of " + Names.of(dead) + " would be lost"));
+  }
+
+  /** The missing disks of the copysets that have no replica on these stores. */
+  List<ChunkserverRecord> disksOfDeadCopysets(Set<StoreId> present) {
+    List<CopysetRecord> dead = deadCopysets(present);
+    return missingDisks(present).stream()
+        .filter(disk -> dead.stream().anyMatch(copyset -> copyset.hasMember(disk.replica())))
+        .toList();
+  }
+
+  private List<CopysetRecord> deadCopysets(Set<StoreId> present) {
+    Set<ReplicaId> usable = usable(present);
+    return image.table(TopologyTable.class).copysets().values().stream()
+        .filter(copyset -> copyset.members().stream().noneMatch(usable::contains))
+        .toList();
+  }
+
+  private Set<ReplicaId> usable(Set<StoreId> present) {
+    return expectedDisks().stream()
+        .map(ChunkserverRecord::replica)
+        .filter(replica -> present.contains(replica.store()))
+        .collect(Collectors.toSet());
   }
 
   List<ChunkserverRecord> missingDisks(Set<StoreId> present) {
