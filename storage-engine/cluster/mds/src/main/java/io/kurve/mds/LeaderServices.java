@@ -35,7 +35,6 @@ import io.kurve.mds.pool.PoolService;
 import io.kurve.mds.recovery.LostMajorities;
 import io.kurve.mds.recovery.Recovery;
 import io.kurve.mds.recovery.RecoveryService;
-import io.kurve.mds.recovery.SnapshotAudits;
 import io.kurve.mds.repair.LeaderTransfers;
 import io.kurve.mds.repair.MaintenanceService;
 import io.kurve.mds.repair.Moves;
@@ -207,9 +206,7 @@ final class LeaderServices {
             grants,
             ports.commands(),
             () -> listener.deposed("the metadata store is recovered: a new term begins"));
-    this.lostMajorities =
-        new LostMajorities(
-            context, detector, ports.commands(), new SnapshotAudits(context, detector, fencing));
+    this.lostMajorities = new LostMajorities(context, detector, ports.commands(), fencing);
     SyncRounds syncs = new SyncRounds(context, leases);
     Attachments attachments =
         new Attachments(

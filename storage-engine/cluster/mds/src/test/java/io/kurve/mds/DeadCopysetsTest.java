@@ -220,13 +220,20 @@ final class DeadCopysetsTest {
   }
 
   @Test
-  void anAttachedHostLearnsThatTheCopysetIsDead() {
+  void rule67OnlyTheHoldersOfDamagedVolumesAreFenced() {
     CopysetId copyset = copysetOfDamaged();
     Opened opened = cluster.open("damaged", "host");
+    Opened intact = cluster.open("intact", "host");
 
     acceptLoss();
 
-    assertIsLost(opened, 0);
+    assertThat(
+            cluster.await(
+                metadata().renew("host", List.of(opened.attachment(), intact.attachment()))))
+        .containsExactly(opened.attachment());
+    cluster.run(Duration.ofSeconds(10));
+    assertThat(cluster.await(user.volumes().info("damaged")).attachments()).isEmpty();
+    assertIsLost(cluster.open("damaged", "host"), 0);
     assertThat(cluster.await(metadata().placements(List.of(copyset))))
         .singleElement()
         .matches(placement -> placement.members().isEmpty());

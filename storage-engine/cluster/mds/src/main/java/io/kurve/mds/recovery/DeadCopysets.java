@@ -14,8 +14,10 @@ import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.DrainRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.SnapshotAuditRecord;
 import io.kurve.mds.volume.SnapshotTable;
+import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +31,8 @@ import org.slf4j.MarkerFactory;
  *
  * <pre>
  *   (1) the copysets' disks are suspended and removed, so they never return
- *   (2) each copyset's record is replaced by tombstones; a running recovery notes the pool
+ *   (2) the holders of the damaged volumes are fenced
+ *   (3) each copyset's record is replaced by tombstones; a running recovery notes the pool
  * </pre>
  *
  * The segments keep naming such a copyset, which makes the copyset <i>dead</i>. {@link LostData}
@@ -144,7 +147,27 @@ public final class DeadCopysets {
                 Stream.of(disk.withLossAccepted(), new DrainRecord(disk.id(), context.now(), true)))
             .<Change>map(Change.Put::new)
             .toList();
-    return disks.isEmpty() ? remove(copysets.stream().limit(MAX_COPYSETS_AT_ONCE).toList()) : disks;
+    if (!disks.isEmpty()) {
+      return disks;
+    }
+    // A recovery of the metadata fences all holders by itself.
+    List<Change> fences = clusterTable.isRecovering() ? List.of() : fences(copysets);
+    return fences.isEmpty()
+        ? remove(copysets.stream().limit(MAX_COPYSETS_AT_ONCE).toList())
+        : fences;
+  }
+
+  /** With a cached mapping, a holder would keep writing to the live chunks of a lost segment. */
+  private List<Change> fences(List<CopysetRecord> copysets) {
+    VolumeTable volumeTable = context.table(VolumeTable.class);
+    AttachmentTable attachmentTable = context.table(AttachmentTable.class);
+    List<CopysetId> ids = copysets.stream().map(copyset -> copyset.copyset().id()).toList();
+    return volumeTable.volumes().keySet().stream()
+        .filter(volumeTable.reservesIn(ids))
+        .flatMap(volume -> attachmentTable.attachments(volume).record().fencingAll().stream())
+        .limit(Recovery.AT_ONCE)
+        .<Change>map(Change.Put::new)
+        .toList();
   }
 
   private List<Change> remove(List<CopysetRecord> copysets) {

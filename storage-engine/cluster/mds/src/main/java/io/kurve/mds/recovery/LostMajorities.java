@@ -15,6 +15,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterRecovery.Losses;
 import io.kurve.core.telemetry.LogMarkers;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.repair.MoveRecord;
@@ -26,6 +27,7 @@ import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.Fencing;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Duration;
@@ -82,6 +84,7 @@ public final class LostMajorities {
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final SnapshotAudits audits;
+  private final Fencing fencing;
   private final DeadCopysets deadCopysets;
   private final Set<CopysetId> told = new TreeSet<>();
   private boolean looking;
@@ -90,8 +93,9 @@ public final class LostMajorities {
       LeaderContext context,
       FailureDetector detector,
       ChunkserverCommands commands,
-      SnapshotAudits audits) {
-    this.audits = audits;
+      Fencing fencing) {
+    this.audits = new SnapshotAudits(context, detector, fencing);
+    this.fencing = fencing;
     this.context = context;
     this.repairTable = context.table(RepairTable.class);
     this.topologyTable = context.table(TopologyTable.class);
@@ -320,7 +324,12 @@ public final class LostMajorities {
               chosen.stream().limit(AT_ONCE).flatMap(one -> next(one).stream()).toList(),
               () -> chosen.size() > AT_ONCE);
         })
-        .thenCompose(more -> more ? order(wanted) : CompletableFuture.completedStage(true));
+        .thenCompose(more -> {
+          if (!context.table(ClusterTable.class).isRecovering()) {
+            fencing.resume();
+          }
+          return more ? order(wanted) : CompletableFuture.completedStage(true);
+        });
   }
 
   private List<CopysetRecord> withoutReplica(List<CopysetRecord> copysets) {

@@ -21,10 +21,8 @@ import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentTable;
-import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.Fencing;
-import io.kurve.mds.volume.Holding;
 import io.kurve.mds.volume.SnapshotAuditRecord;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord.State;
@@ -198,13 +196,9 @@ public final class SnapshotAudits {
             clone -> volumeTable.volume(clone.volume()).filter(VolumeRecord::isReader).isPresent())
         .filter(clone ->
             snapshotTable.snapshot(clone.origin()).flatMap(SnapshotRecord::damage).isPresent())
-        .map(clone -> attachmentTable.attachments(clone.volume()).record())
-        .filter(attachments -> !attachments.holdings().stream().allMatch(Holding::fencing))
-        .map(attachments ->
-            new Change.Put(
-                new AttachmentsRecord(
-                    attachments.volume(),
-                    attachments.holdings().stream().map(Holding::nowFencing).toList())));
+        .flatMap(
+            clone -> attachmentTable.attachments(clone.volume()).record().fencingAll().stream())
+        .map(Change.Put::new);
   }
 
   /** One at a time: a hidden snapshot is discarded unless its clone is recorded with it. */

@@ -10,6 +10,7 @@ import io.kurve.mds.record.RecordWriter;
 import io.kurve.mds.record.StoredRecord;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -33,6 +34,14 @@ public record AttachmentsRecord(VolumeId volume, List<Holding> holdings) impleme
         .filter(holding -> !holding.fencing())
         .map(Holding::id)
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** The record with every holder being fenced; empty if that changes nothing. */
+  public Optional<AttachmentsRecord> fencingAll() {
+    return holdings.stream().allMatch(Holding::fencing)
+        ? Optional.empty()
+        : Optional.of(
+            new AttachmentsRecord(volume, holdings.stream().map(Holding::nowFencing).toList()));
   }
 
   @Override
