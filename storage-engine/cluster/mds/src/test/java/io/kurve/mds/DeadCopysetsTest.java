@@ -205,6 +205,23 @@ final class DeadCopysetsTest {
   }
 
   @Test
+  void rule67ACompletelyMappedVolumeMayHaveGrownAfterTheCopy() {
+    Disk survivor = admin.addDisk(SCRATCH, "", 8192);
+    admin.awaitCopysets();
+    cluster.run(Duration.ofMinutes(2));
+    Volume full = admin.create("full", 16 * MIB, SCRATCH);
+    user.write("full", "data", 0);
+    CopysetId copyset = admin.chunks(volume -> volume.id().equals(full.id())).getFirst();
+    assertThat(admin.votersOf(copyset)).containsExactly(survivor);
+    cluster.awaitCurrentCopies();
+
+    recoverFromDisks();
+
+    assertThat(damageReport()).contains("full");
+    assertThat(user.read("full", 0)).containsExactly("data");
+  }
+
+  @Test
   void aWaitingFenceAndAWaitingPurgeEnd() {
     Volume deleted = admin.create("deleted", 16 * MIB, SCRATCH);
     user.write("deleted", "data", 0);

@@ -211,12 +211,10 @@ final class Comparison {
         .filter(volume -> volume.state() != Volume.State.DELETING && hasDeadCopysets(volume.pool()))
         .map(volume -> {
           List<SegmentRecord> doubtful = possiblyRemapped(volume, held);
-          if (!doubtful.isEmpty()) {
-            return volumeTable.unmapping(id, doubtful);
-          }
-          return volumeTable.describe(volume).mappedBytes() < volume.sizeBytes()
+          // A completely mapped volume needs the mark too: it may have grown after the copy.
+          return doubtful.isEmpty()
               ? markUnknownSegments(volume)
-              : List.<Change>of();
+              : volumeTable.unmapping(id, doubtful);
         })
         .map(changes -> new Step(changes, Optional.empty()));
   }
