@@ -20,6 +20,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.mds.TestCluster.Disk;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.recovery.DiskRecoveryOrder;
+import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import java.time.Duration;
 import java.util.List;
@@ -219,6 +220,30 @@ final class DeadCopysetsTest {
 
     assertThat(damageReport()).contains("full");
     assertThat(user.read("full", 0)).containsExactly("data");
+  }
+
+  @Test
+  void rule67AnOriginThatNoCopysetKnowsIsMarkedInThePoolOfItsClone() {
+    admin.addDisk(SCRATCH, "", 8192);
+    admin.awaitCopysets();
+    cluster.run(Duration.ofMinutes(2));
+    MetadataCopy copy = cluster.exportMetadata();
+    Volume origin = admin.create("origin", GIB, SCRATCH);
+    user.clone(user.snapshot(origin, "s"), "clone");
+    user.write("clone", "data", 0, 1, 2, 3);
+    cluster.run(Duration.ofSeconds(3));
+    cluster.stop(disk);
+    cluster.importMetadata(copy);
+    cluster.run(Duration.ofSeconds(12));
+    var _ = cluster.mds.services().recovery().recover(Set.of(disk.id.orElseThrow()), true);
+    cluster.run(Duration.ofSeconds(30));
+
+    giveUpCopysets();
+    cluster.run(Duration.ofSeconds(30));
+
+    String name = VolumeRecord.recoveredName(origin.id());
+    assertThat(cluster.await(user.volumes().info(name)).volume().pool()).isEqualTo(SCRATCH);
+    assertIsLost(cluster.open(name, "host"), 0);
   }
 
   @Test

@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Says what an image lacks of what all copysets hold, while nobody may write to any of them. Pure.
@@ -382,7 +383,7 @@ final class Comparison {
             Math.max(sizeBytes, leastSize(held)),
             blockBytes,
             held.found.shared,
-            poolOf(held));
+            poolOf(id, held));
     VolumeRecord made = VolumeRecord.create(id, name, found, now);
     List<Change> changes = new ArrayList<>();
     // First, because a step may span transactions, and the volume must never seem to be plain.
@@ -406,8 +407,16 @@ final class Comparison {
                         + "; resize it to its former size before you use it")));
   }
 
-  private String poolOf(Held held) {
-    return held.copysets.stream()
+  /** A volume that no copyset knows is in the pool of its clones. */
+  private String poolOf(VolumeId volume, Held held) {
+    Stream<CopysetId> ofClones =
+        survey.volumes().values().stream()
+            .filter(other ->
+                other.lineages.stream()
+                    .flatMap(lineage -> lineage.origin().stream())
+                    .anyMatch(origin -> origin.volume().equals(volume)))
+            .flatMap(clone -> clone.copysets().stream());
+    return Stream.concat(held.copysets.stream(), ofClones)
         .flatMap(id -> Optional.ofNullable(topologyTable.copysets().get(id)).stream())
         .map(topologyTable::poolOf)
         .findFirst()
@@ -436,7 +445,8 @@ final class Comparison {
     List<CopysetId> copysets = new ArrayList<>();
     Optional<List<CopysetId>> inherited =
         lineages.inherited(volume, segment).map(SegmentMap::copysets);
-    String pool = volumeTable.volume(volume).map(VolumeRecord::pool).orElseGet(() -> poolOf(held));
+    String pool =
+        volumeTable.volume(volume).map(VolumeRecord::pool).orElseGet(() -> poolOf(volume, held));
     List<CopysetId> fallback =
         inherited.orElse(hasDeadCopysets(pool) ? List.of(LostData.UNKNOWN_COPYSET) : held.copysets);
     for (int i = 0; i < Geometry.CHUNKS_PER_SEGMENT; i++) {
