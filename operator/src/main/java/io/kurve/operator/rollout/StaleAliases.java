@@ -37,7 +37,8 @@ final class StaleAliases {
     boolean stuck =
         present.size() == set.getSpec().getReplicas()
             && present.stream().allMatch(pod -> hadTimeToStart(pod, now))
-            && present.stream().filter(StaleAliases::failsItsProbe).count() == 1;
+            && present.stream().filter(pod -> !Pods.isReady(pod)).count() == 1
+            && present.stream().anyMatch(StaleAliases::failsItsProbe);
     return stuck ? stale : List.of();
   }
 
