@@ -406,7 +406,8 @@ class FailoverApiTest extends WorldFixture {
     assertUntouched("failover is off");
 
     world.patch(KurveCluster.class, world.name, "{'spec':{'failover':{'enabled':true}}}");
-    pass(5, 1, 2);
+    // The search that runs once a minute finds the host again.
+    pass(60, 1, 2);
     assertThat(pods()).isEmpty();
     assertThat(volumeAttachments()).isEmpty();
     assertThat(events(world.node(3)))
