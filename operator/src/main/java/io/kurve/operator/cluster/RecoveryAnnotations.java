@@ -108,7 +108,7 @@ record RecoveryAnnotations(
     return hasInvalidName()
         ? "correct the annotation %s: it takes the names of disks, separated by commas"
             .formatted(LOST)
-        : "wait, and start the nodes that are down; name permanently lost disks in the annotation %s (docs/operate/recover-from-disks.md); `kubectl kurve cluster status` names any further step"
+        : "wait, and start the nodes that are down; name permanently lost disks in the annotation %s (docs/operate/recover-from-disks.md); `kurve cluster status` names any further step"
             .formatted(LOST);
   }
 
