@@ -6,13 +6,16 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.core.metadata.BackupDates;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.backup.RestoreStep.Outcome;
 import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.JobManifests.Command;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +68,7 @@ record ClaimSearch(
     if (job.isEmpty()) {
       Commands commands =
           Commands.of(cluster, cluster.backupStore(restore.getSpec().objectStore()), null);
-      ObjectNode manifest = cluster.jobs().job(commands.findClaims(restore.getSpec().source()));
+      ObjectNode manifest = cluster.jobs().job(search(commands));
       manifest.withObject("/metadata").put("name", name);
       manifest.withObject("/spec").put("activeDeadlineSeconds", MAX_DURATION.toSeconds());
       cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
@@ -89,6 +92,21 @@ record ClaimSearch(
       cluster.owned().delete(job.get());
     }
     return result;
+  }
+
+  /** A standby that applied a backup from the future would refuse all later ones. */
+  private Command search(Commands commands) {
+    KurveRestore.Spec spec = restore.getSpec();
+    Command search = commands.findClaims(spec.source());
+    return spec.standby() != null && spec.promote() == null && spec.source().asOf() == null
+        ? search.with(
+            "--as-of="
+                + context
+                    .clock()
+                    .instant()
+                    .plus(BackupDates.MAX_CLOCK_SKEW)
+                    .truncatedTo(ChronoUnit.SECONDS))
+        : search;
   }
 
   static Result parse(String log) {
