@@ -4,15 +4,10 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.id.ClusterId;
-import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.metadata.StorageHandle;
-import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.kubernetes.Bindings;
-import io.kurve.operator.kubernetes.Owned;
-import io.kurve.operator.kubernetes.Pages;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Starts a run: finds the claims that a schedule matches, and marks their snapshots as due. */
 final class ClaimSelection {
@@ -46,23 +40,15 @@ final class ClaimSelection {
     Set<String> complete = namespacesOf(report, ClaimProgress::isBackedUp);
     complete.removeAll(
         namespacesOf(report, claim -> claim.handle.isPresent() && !claim.isBackedUp()));
-    List<PersistentVolumeClaim> claims =
-        matching(client, spec)
-            .filter(claim -> !busy.contains(claim.getMetadata().getNamespace()))
-            .toList();
-    Set<String> named =
-        claims.stream().map(claim -> claim.getSpec().getVolumeName()).collect(Collectors.toSet());
-    Map<String, PersistentVolume> volumes =
-        Pages.matching(client.persistentVolumes(), volume -> named.contains(Owned.name(volume)))
-            .stream()
-            .collect(Collectors.toMap(Owned::name, volume -> volume));
-    List<ClaimProgress> next = new ArrayList<>();
-    for (PersistentVolumeClaim claim : claims) {
-      PersistentVolume volume = volumes.get(claim.getSpec().getVolumeName());
-      if (volume != null && Bindings.isBound(claim, volume)) {
-        next.add(withHistory(describe(claim, volume, cluster), report));
-      }
+    SelectedClaims selected = SelectedClaims.read(client, spec);
+    if (spec.groupByNamespace()) {
+      busy.addAll(reportDeletions(client, selected, report));
     }
+    List<ClaimProgress> next = new ArrayList<>();
+    selected.claims().stream()
+        .filter(one -> !busy.contains(one.namespace()))
+        .forEach(
+            one -> next.add(withHistory(describe(one.claim(), one.volume(), cluster), report)));
     next.stream()
         .filter(claim -> claim.handle.isPresent())
         .collect(Collectors.groupingBy(claim -> claim.namespace))
@@ -89,27 +75,29 @@ final class ClaimSelection {
         .collect(Collectors.toCollection(HashSet::new));
   }
 
-  /** Whether they are bound or not. */
-  static Stream<PersistentVolumeClaim> matching(KubernetesClient client, KurveSchedule.Spec spec) {
-    NamespacePatterns namespaces = new NamespacePatterns(spec.namespaces());
-    return Pages.stream(client.persistentVolumeClaims().inAnyNamespace())
-        .filter(claim -> namespaces.matches(claim.getMetadata().getNamespace()))
-        .filter(claim ->
-            claim
-                .getMetadata()
-                .getLabels()
-                .entrySet()
-                .containsAll(spec.claimSelector().entrySet()));
+  /** Returns the namespaces whose claims are being deleted. */
+  private static Set<String> reportDeletions(
+      KubernetesClient client, SelectedClaims selected, ScheduleReport report) {
+    Map<String, List<ClaimProgress>> last =
+        report.claims.stream()
+            .filter(claim -> claim.handle.isPresent())
+            .collect(Collectors.groupingBy(claim -> claim.namespace));
+    Set<String> namespaces =
+        selected.namespacesBeingDeleted(client, name -> last.getOrDefault(name, List.of()).size());
+    namespaces.stream()
+        .flatMap(name -> last.getOrDefault(name, List.of()).stream().limit(1))
+        .forEach(claim ->
+            report.note(
+                claim,
+                Reason.BackupWarning,
+                "no group starts while the namespace or all its remaining claims are being deleted — if this lasts, stop the pods that use those claims"));
+    return namespaces;
   }
 
   private static ClaimProgress describe(
       PersistentVolumeClaim claim, PersistentVolume volume, ClusterId cluster) {
-    String handle =
-        Optional.ofNullable(volume.getSpec().getCsi())
-            .filter(csi -> VolumeHandle.CSI_DRIVER.equals(csi.getDriver()))
-            .map(csi -> csi.getVolumeHandle())
-            .orElse("");
-    return StorageHandle.parse(handle)
+    return SelectedClaims.handleOf(volume)
+        .flatMap(StorageHandle::parse)
         .filter(own -> own.cluster().equals(cluster))
         .map(own -> ClaimProgress.due(claim, own))
         .orElseGet(() ->

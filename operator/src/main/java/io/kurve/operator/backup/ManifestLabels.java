@@ -28,7 +28,7 @@ import java.util.zip.InflaterInputStream;
 final class ManifestLabels {
 
   /** The limit of {@code kurve backup create --label}. */
-  private static final int MAX_VALUE_CHARS = 317;
+  static final int MAX_VALUE_CHARS = 317;
 
   /** A restore reads all labels of a backup from a pod's termination message, which has 4 KiB. */
   private static final int MAX_LABELS = 6;

@@ -2,7 +2,9 @@ package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.metadata.BackupLabelKeys;
+import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
@@ -89,7 +91,7 @@ final class ScheduledBackups {
         .forEach(ClaimProgress::startBackup);
   }
 
-  void createJobs(Commands commands, int keep) {
+  void createJobs(KubernetesClient client, Commands commands, int keep) {
     String name = Owned.name(schedule);
     for (ClaimProgress claim : running()) {
       if (jobOf(claim).isPresent()) {
@@ -105,6 +107,14 @@ final class ScheduledBackups {
                   create.with(
                       Commands.label(
                           BackupLabelKeys.GROUP_SIZE, String.valueOf(claim.group.get().size())));
+            }
+            Optional<String> sharing =
+                claim
+                    .handle
+                    .filter(FileSystemHandle.class::isInstance)
+                    .flatMap(handle -> SharedClaims.label(client, handle, object));
+            if (sharing.isPresent()) {
+              create = create.with(Commands.label(BackupLabelKeys.SHARED_WITH, sharing.get()));
             }
             ObjectNode job =
                 cluster

@@ -2,6 +2,7 @@ package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.BackupDates;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.ClusterAccess;
@@ -90,6 +91,14 @@ public final class Schedules {
           context.client(), schedule.getSpec(), cluster.id(), commands.isPresent(), report);
       report.lastRun = run;
     }
+    report
+        .lastRun
+        .filter(last -> BackupDates.isInFuture(last, context.clock().instant()))
+        .ifPresent(last ->
+            report.obstruct(
+                Reason.BackupFailed,
+                "the last run is dated %s, which is in the future, and no run starts before then — correct the clocks, then delete the schedule and create it again"
+                    .formatted(last)));
     report.selectionProblem = selections.problemOf(schedule.getSpec(), report.lastRun);
     snapshots.takeDue();
     if (wanted == null) {
@@ -98,7 +107,8 @@ public final class Schedules {
           .forEach(claim -> claim.finishWithSnapshot(report.now()));
     }
     // For the backups that an earlier pass has chosen and stored.
-    commands.ifPresent(usable -> unlessRefused(report, () -> backups.createJobs(usable, keep)));
+    commands.ifPresent(
+        usable -> unlessRefused(report, () -> backups.createJobs(context.client(), usable, keep)));
     commands.ifPresent(_ -> backups.chooseNext());
     List<ClaimProgress> changed = report.claims.stream().filter(report::hasNews).toList();
     report.write();

@@ -47,7 +47,7 @@ final class SelectionChecks {
             .problem("spec.namespaces")
             .map(problem -> Finding.not(Reason.NotSelected, problem.oneLine()));
     if (invalid.isPresent()
-        || ClaimSelection.matching(context.client(), spec)
+        || SelectedClaims.matching(context.client(), spec)
             .anyMatch(claim -> Bindings.volumeOf(context.client(), claim).isPresent())) {
       return invalid;
     }

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.core.id.VolumeId;
@@ -144,6 +145,83 @@ class SchedulesApiTest extends BackupFixture {
 
     String all = "--keep=" + Integer.MAX_VALUE;
     assertThat(kept).containsExactly(all, "--keep=2", all, all, "--keep=2");
+  }
+
+  @Test
+  @Tag("long")
+  void r2NoGroupStartsFromTheClaimsThatADeletionHasLeft() {
+    claim("data", handle("7"), "yes");
+    claim("wal", handle("8"), "yes");
+    schedule("groupByNamespace: true");
+    // No controller removes a deleted claim's finalizer here, as if a pod used the claim.
+    world.admin.persistentVolumeClaims().inNamespace(tenant).delete();
+    run();
+    assertThat(snapshots()).as("of deleted claims that are all in use").hasSize(2);
+
+    patch(claim("wal"), "{'metadata':{'finalizers':null}}");
+    run();
+    assertThat(snapshots()).as("of the remainder").hasSize(2);
+
+    claim("new", handle("9"), "yes");
+    run();
+    assertThat(snapshots()).as("of a namespace that goes on").hasSize(4);
+
+    world.admin.namespaces().withName(tenant).delete();
+    run();
+    assertThat(snapshots()).as("of a terminating namespace").hasSize(4);
+  }
+
+  @Test
+  @Tag("long")
+  void aFileSystemIsBackedUpOnlyWithItsOwnerAndAnEphemeralClaimNotAtAll() {
+    String reports = tenant + "-reports";
+    world.create("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}".formatted(reports));
+    world.engine.serve(3, "files", Optional.empty());
+    claim(reports, "files", handle("fs:3"), "yes");
+    claim(reports, "data", handle("7"), "yes");
+    claim("alias", handle("fs:3"), "yes");
+    claim("files", handle("fs:3"), "yes");
+    patch(
+        world.admin.persistentVolumes().withName(tenant + "-files").require(),
+        "{'metadata':{'annotations':{'pv.kubernetes.io/provisioned-by':'csi.kurve.io'}}}");
+    claim("web-scratch", handle("8"), "yes");
+    patch(
+        claim("web-scratch"),
+        "{'metadata':{'ownerReferences':[{'apiVersion':'v1','kind':'Pod','name':'web','uid':'1'}]}}");
+    schedule("groupByNamespace: true, " + BACKUPS);
+    patch(schedule(), "{'spec':{'namespaces':['" + tenant + "*']}}");
+
+    run();
+    Job files =
+        jobs().stream().filter(job -> arguments(job).contains("fs")).findFirst().orElseThrow();
+    assertThat(podOf(files).getInitContainers().getFirst().getArgs())
+        .contains(
+            "--label=kurve.io/group-size=1",
+            "--label=kurve.io/shared-with=%s/files:%s/alias".formatted(reports, tenant));
+    jobs().stream()
+        .filter(job -> Owned.name(job).startsWith("backup-") && !job.equals(files))
+        .forEach(job -> succeed(job, ""));
+    // The owner's group is still uploading.
+    run();
+
+    assertThat(schedule().getStatus().claims())
+        .map(one -> one.namespace() + "/" + one.name())
+        .containsExactlyInAnyOrder(tenant + "/files", reports + "/data");
+    assertThat(world.engine.fileSystemSnapshots).hasSize(1);
+    assertThat(readiness().holds()).isTrue();
+  }
+
+  @Test
+  @Tag("long")
+  void aRunThatAWrongClockHasDatedAheadIsReported() {
+    claim("data", handle("7"), "yes");
+    schedule("keepSnapshots: 1");
+    run();
+
+    world.later = Duration.ofDays(-1000);
+    world.backupPass();
+
+    assertThat(readiness().message()).contains("is in the future", "create it again");
   }
 
   @Test
@@ -315,7 +393,7 @@ class SchedulesApiTest extends BackupFixture {
   @Test
   @Tag("long")
   void aScheduleThatSelectsNothingSaysSoUntilAPatternMatches() {
-    world.create(claimText("pretender", tenant + "-data", "yes"));
+    world.create(claimText(tenant, "pretender", tenant + "-data", "yes"));
     schedule("keepSnapshots: 1");
     assertThat(readiness().reason()).isEqualTo(Reason.NotSelected);
     run();
@@ -432,7 +510,7 @@ class SchedulesApiTest extends BackupFixture {
     claim("data", handle("7"), "yes");
 
     claim("foreign", "00000000-0000-0000-0000-000000000009:7", "yes");
-    world.create(claimText("pretender", tenant + "-data", "yes"));
+    world.create(claimText(tenant, "pretender", tenant + "-data", "yes"));
     schedule("keepSnapshots: 1");
     run();
     assertThat(schedule().getStatus().claims())
@@ -655,26 +733,34 @@ class SchedulesApiTest extends BackupFixture {
         .getItems();
   }
 
+  private PersistentVolumeClaim claim(String name) {
+    return world.admin.persistentVolumeClaims().inNamespace(tenant).withName(name).require();
+  }
+
   private void claim(String name, String handle, String label) {
-    String volume = tenant + "-" + name;
-    world.create(claimText(name, volume, label));
+    claim(tenant, name, handle, label);
+  }
+
+  private void claim(String namespace, String name, String handle, String label) {
+    String volume = namespace + "-" + name;
+    world.create(claimText(namespace, name, volume, label));
     String uid =
         world
             .admin
             .persistentVolumeClaims()
-            .inNamespace(tenant)
+            .inNamespace(namespace)
             .withName(name)
             .require()
             .getMetadata()
             .getUid();
     world.create(
         "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %s, name: %s, uid: %s}, csi: {driver: csi.kurve.io, volumeHandle: '%s'}}}"
-            .formatted(volume, tenant, name, uid, handle));
+            .formatted(volume, namespace, name, uid, handle));
   }
 
-  private String claimText(String name, String volume, String label) {
+  private String claimText(String namespace, String name, String volume, String label) {
     return "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: %s, labels: {backup: '%s'}}, spec: {volumeName: %s, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
-        .formatted(name, tenant, label, volume);
+        .formatted(name, namespace, label, volume);
   }
 
   private void schedule(String more) {

@@ -12,6 +12,12 @@ public final class BackupLabelKeys {
   /** The number of claims that were snapshotted at the same instant. */
   public static final String GROUP_SIZE = "kurve.io/group-size";
 
+  /** The other claims of a file system, each as {@code NAMESPACE/NAME}. */
+  public static final String SHARED_WITH = "kurve.io/shared-with";
+
+  /** Separates the claims in {@link #SHARED_WITH}. */
+  public static final String CLAIM_SEPARATOR = ":";
+
   /** The backups of an encrypted volume or file system have this label. */
   public static final String MASTER_KEY = "kurve.io/master-key";
 
