@@ -29,6 +29,7 @@ rules:
   {{- end }}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, patch, delete]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get, create]}
+  - {apiGroups: [storage.k8s.io], resources: [volumeattributesclasses], verbs: [get]}
   # Corrects the restoreSize of snapshots that an earlier release took.
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots/status, volumesnapshotcontents/status], verbs: [patch]}
 ---

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,11 +35,24 @@ final class ClaimManifest {
   /** Marks a restored claim whose backup had no space for this many fields. */
   private static final String OMITTED_ANNOTATION = "kurve.io/omitted-fields";
 
+  /** Marks a restored claim whose file system these other claims used too. */
+  static final String SHARING_ANNOTATION = "kurve.io/was-shared-with";
+
   private static final String HELM_NAMESPACE = "meta.helm.sh/release-namespace";
-  private static final String CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
+  static final String CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
 
   private static final Set<String> SPEC_FIELDS =
-      Set.of("resources", "selector", "dataSource", "dataSourceRef");
+      Set.of("resources", "selector", "dataSource", "dataSourceRef", "volumeAttributesClassName");
+
+  private static final String CDI_PREFIX = "cdi.kubevirt.io/";
+  private static final String CDI_ADOPTION = CDI_PREFIX + "allowClaimAdoption";
+
+  /** Some releases of CDI read the first annotation only on the DataVolume, but accept this one. */
+  private static final String CDI_POPULATED = CDI_PREFIX + "storage.populatedFor";
+
+  /** Without the phase of its finished pod, CDI would import the image again. */
+  private static final Set<String> CDI_MARKS =
+      Set.of(CDI_ADOPTION, CDI_PREFIX + "storage.pod.phase");
 
   /** Helm adopts an object only if it has these. */
   private static final Set<String> HELM_MARKS =
@@ -58,16 +72,17 @@ final class ClaimManifest {
 
   private record Field(String parent, String key, JsonNode value) {
 
+    /** Kurve's own annotations describe one claim, and say nothing about its successor. */
     boolean isKept() {
       return parent.equals(SPEC)
           ? SPEC_FIELDS.contains(key)
           : parent.equals(LABELS)
-              || !(BINDING.matcher(key).matches() || key.equals(OMITTED_ANNOTATION));
+              || !(BINDING.matcher(key).matches() || key.startsWith("kurve.io/"));
     }
 
     /** The next apply cannot add the fields of rank 0, and schedules select by those of rank 1. */
     int rank() {
-      if (parent.equals(SPEC) || HELM_MARKS.contains(key)) {
+      if (parent.equals(SPEC) || HELM_MARKS.contains(key) || CDI_MARKS.contains(key)) {
         return 0;
       }
       return parent.equals(LABELS) ? 1 : 2;
@@ -90,8 +105,13 @@ final class ClaimManifest {
 
   /** The labels for a backup of this claim. If space runs out, the longest annotations go first. */
   static Map<String, String> backupLabels(PersistentVolumeClaim claim) {
+    ObjectNode manifest = new ObjectMapper().valueToTree(claim);
+    if (claim.getMetadata().getOwnerReferences().stream()
+        .anyMatch(owner -> owner.getKind().equals("DataVolume"))) {
+      manifest.withObject(ANNOTATIONS).put(CDI_ADOPTION, "true");
+    }
     List<Field> fields =
-        fields(new ObjectMapper().valueToTree(claim))
+        fields(manifest)
             .sorted(
                 Comparator.comparingInt(Field::rank)
                     .thenComparingInt(Field::length)
@@ -149,6 +169,17 @@ final class ClaimManifest {
     return Optional.ofNullable(stored.at("/spec/resources/requests/storage").textValue());
   }
 
+  Optional<String> attributesClass() {
+    return Optional.ofNullable(stored.at("/spec/volumeAttributesClassName").textValue())
+        .filter(name -> !name.isEmpty());
+  }
+
+  /** Earlier releases did not record the owner, but CDI marks its claims. */
+  private boolean belongedToDataVolume() {
+    return stored.at(LABELS + "/app").asText().equals("containerized-data-importer")
+        || fields(stored).anyMatch(field -> field.key().startsWith(CDI_PREFIX));
+  }
+
   /** Returns the claim with the stored fields added. The claim's own fields win. */
   ObjectNode complete(ObjectNode claim) {
     ObjectNode complete = JsonNodeFactory.instance.objectNode();
@@ -162,6 +193,9 @@ final class ClaimManifest {
     if (annotations.has(CLASS_ANNOTATION)) {
       annotations.set(CLASS_ANNOTATION, claim.at("/spec/storageClassName"));
     }
+    if (belongedToDataVolume()) {
+      annotations.put(CDI_ADOPTION, "true").set(CDI_POPULATED, claim.at("/metadata/name"));
+    }
     if (stored.path(OMITTED).asInt() > 0) {
       annotations.put(OMITTED_ANNOTATION, stored.path(OMITTED).asText());
     }
@@ -170,11 +204,16 @@ final class ClaimManifest {
 
   /** What a restore's final message adds about this restored claim. */
   static String remarkOn(PersistentVolumeClaim restored) {
-    String omitted = restored.getMetadata().getAnnotations().get(OMITTED_ANNOTATION);
-    return omitted == null
-        ? ""
-        : "; the backup had no space for "
-            + omitted
-            + " of its labels and annotations — apply the claim's manifest to add them";
+    Map<String, String> annotations = restored.getMetadata().getAnnotations();
+    return Stream.concat(
+            Stream.ofNullable(annotations.get(OMITTED_ANNOTATION))
+                .map(
+                    "; the backup had no space for %s of its labels and annotations — apply the claim's manifest to add them"
+                        ::formatted),
+            Stream.ofNullable(annotations.get(SHARING_ANNOTATION))
+                .map(
+                    "; it no longer shares its file system with %s — to share it again, write their PersistentVolumes with the new handle"
+                        ::formatted))
+        .collect(Collectors.joining());
   }
 }

@@ -41,7 +41,12 @@ record Commands(BackupLocation location, Optional<String> keySecret) {
             label(BackupLabelKeys.CLAIM, Owned.name(claim)),
             label(
                 BackupLabelKeys.STORAGE_CLASS,
-                Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
+                Objects.requireNonNullElse(
+                    claim.getSpec().getStorageClassName(),
+                    claim
+                        .getMetadata()
+                        .getAnnotations()
+                        .getOrDefault(ClaimManifest.CLASS_ANNOTATION, ""))),
             label(BackupLabelKeys.VOLUME_MODE, claim.getSpec().getVolumeMode()),
             label(
                 BackupLabelKeys.ACCESS_MODES,

@@ -288,7 +288,15 @@ final class NamespaceRestore {
         .findFirst()
         .map(missing ->
             Finding.not(Reason.Restoring, "the restore has not created claim " + missing.title()))
-        .orElse(Finding.good("all claims exist, so the applications can be deployed"));
+        .orElseGet(() ->
+            Finding.good(
+                "all claims exist, so the applications can be deployed"
+                    + RestoredClaim.remarkOnSizes(
+                        included().stream()
+                            .filter(claim -> claim.phase != Phase.Completed)
+                            .flatMap(claim -> children.targetOf(claim).stream())
+                            .flatMap(target -> target.findClaim(context.client()).stream())
+                            .toList())));
   }
 
   void show(Outcome outcome) {

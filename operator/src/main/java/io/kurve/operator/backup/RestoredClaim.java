@@ -7,11 +7,13 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
+import io.fabric8.kubernetes.api.model.storage.VolumeAttributesClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.SharedFileSystem;
@@ -33,6 +35,7 @@ import java.util.TreeMap;
 /** The claim and the PersistentVolume for one backup, as a provisioner would make them. */
 final class RestoredClaim {
   private static final String FS_TYPE = "csi.storage.k8s.io/fstype";
+  private static final int MAX_NAMED_CLAIMS = 10;
   private static final List<String> VOLUME_ATTRIBUTES = List.of("allowSharedBlock", "mkfsOptions");
 
   private final KubernetesClient client;
@@ -57,13 +60,7 @@ final class RestoredClaim {
             ? stored
             : stored.withoutTracking();
     this.keepsName = target.claim().equals(restore.getSpec().source().claim());
-    this.requestedSize =
-        givenSize(restore)
-            .or(original::requestedSize)
-            // The request of an expansion that the snapshot missed would keep the claim from
-            // binding.
-            .filter(size -> Quantities.bytes(size) <= backup.sizeBytes())
-            .orElse(backup.size());
+    this.requestedSize = requestFor(backup, givenSize(restore).or(original::requestedSize));
     String name =
         Optional.ofNullable(restore.getSpec().target())
             .map(KurveRestore.Target::storageClassName)
@@ -92,6 +89,35 @@ final class RestoredClaim {
     }
   }
 
+  /** The request of an expansion that the snapshot missed would keep the claim from binding. */
+  private static String requestFor(FoundBackup backup, Optional<String> wanted) {
+    return wanted
+        .filter(size -> Quantities.bytes(size) <= backup.sizeBytes())
+        .orElse(backup.size());
+  }
+
+  /**
+   * What the message that invites the deployment adds. A claim may have grown after its last
+   * backup, which only its manifest knows.
+   */
+  static String remarkOnSizes(List<PersistentVolumeClaim> claims) {
+    List<String> pending =
+        claims.stream()
+            .filter(RestoreTarget::awaitsRestore)
+            .map(claim ->
+                "%s/%s (%s)"
+                    .formatted(
+                        claim.getMetadata().getNamespace(),
+                        Owned.name(claim),
+                        claim.getSpec().getResources().getRequests().get("storage")))
+            .toList();
+    return pending.isEmpty()
+        ? ""
+        : "; a Pending claim cannot grow, so if a manifest requests more than its claim, apply it once that claim is bound: "
+            + String.join(", ", pending.subList(0, Math.min(pending.size(), MAX_NAMED_CLAIMS)))
+            + (pending.size() > MAX_NAMED_CLAIMS ? ", and the others in status.claims" : "");
+  }
+
   static Optional<String> givenSize(KurveRestore restore) {
     return Optional.ofNullable(restore.getSpec().target()).map(KurveRestore.Target::size);
   }
@@ -104,7 +130,17 @@ final class RestoredClaim {
   }
 
   RateLimits.Update limits() {
-    return RateLimits.Update.parse(storageClass.getParameters());
+    Map<String, String> parameters = new HashMap<>(storageClass.getParameters());
+    attributesClass().ifPresent(found -> parameters.putAll(found.getParameters()));
+    return RateLimits.Update.parse(parameters);
+  }
+
+  /** Empty also if this cluster lacks the claim's class, which must not hold up the data. */
+  private Optional<VolumeAttributesClass> attributesClass() {
+    return original
+        .attributesClass()
+        .filter(_ -> keepsName)
+        .map(name -> client.resources(VolumeAttributesClass.class).withName(name).get());
   }
 
   Optional<String> objectStore() {
@@ -158,6 +194,13 @@ final class RestoredClaim {
    */
   PersistentVolumeClaim createClaim() {
     ObjectNode claim = fill("restored-claim", Map.of("size", requestedSize));
+    Optional.ofNullable(backup.labels().get(BackupLabelKeys.SHARED_WITH))
+        .ifPresent(others ->
+            claim
+                .withObject("/metadata/annotations")
+                .put(
+                    ClaimManifest.SHARING_ANNOTATION,
+                    others.replace(BackupLabelKeys.CLAIM_SEPARATOR, ", ")));
     return create(keepsName ? original.complete(claim) : claim, PersistentVolumeClaim.class);
   }
 
@@ -207,6 +250,9 @@ final class RestoredClaim {
                 "mountOptions", storageClass.getMountOptions(),
                 "fileSystem", backup.volumeMode().equals("Block") ? "" : fileSystem,
                 "attributes", attributes));
+    attributesClass()
+        .ifPresent(found ->
+            volume.withObject("/spec").put("volumeAttributesClassName", Owned.name(found)));
     create(volume, PersistentVolume.class);
   }
 

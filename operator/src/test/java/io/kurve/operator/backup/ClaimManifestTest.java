@@ -61,7 +61,7 @@ class ClaimManifestTest {
             .objectNode()
             .put("apiVersion", "v1")
             .put("kind", "PersistentVolumeClaim");
-    bare.putObject("metadata").put("namespace", "rescue");
+    bare.putObject("metadata").put("namespace", "rescue").put("name", "data");
     bare.putObject("spec").put("storageClassName", "new");
     return json.convertValue(manifest.complete(bare), PersistentVolumeClaim.class);
   }
@@ -83,6 +83,36 @@ class ClaimManifestTest {
     assertThat(restored.getSpec())
         .isEqualTo(claim.getSpec().edit().withVolumeName(null).withStorageClassName("new").build());
     assertThat(ClaimManifest.remarkOn(restored)).isEmpty();
+  }
+
+  /** The label stands for a backup of an earlier release. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDataVolumeMayAdoptItsRestoredClaim(boolean hasOwner) {
+    if (hasOwner) {
+      claim.getMetadata().getOwnerReferences().getFirst().setKind("DataVolume");
+    } else {
+      claim.getMetadata().getLabels().put("app", "containerized-data-importer");
+    }
+
+    assertThat(restore(ClaimManifest.backupLabels(claim)).getMetadata().getAnnotations())
+        .containsEntry("cdi.kubevirt.io/allowClaimAdoption", "true")
+        .containsEntry("cdi.kubevirt.io/storage.populatedFor", "data");
+  }
+
+  @Test
+  void kurvesOwnAnnotationsDoNotReturn() {
+    claim.getMetadata().getAnnotations().put("kurve.io/accept-loss", "true");
+
+    assertThat(restore(ClaimManifest.backupLabels(claim)).getMetadata().getAnnotations())
+        .doesNotContainKey("kurve.io/accept-loss");
+  }
+
+  @Test
+  void aClassThatOnlyTheOldAnnotationNamesIsRecorded() {
+    claim.getSpec().setVolumeMode("Filesystem");
+
+    assertThat(BackupLabels.of(claim)).containsEntry("kurve.io/storage-class", "old");
   }
 
   @Test

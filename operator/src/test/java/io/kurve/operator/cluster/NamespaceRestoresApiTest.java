@@ -92,7 +92,8 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     world.dying = true;
     create(world.name, "source: {namespaces: ['*']}");
     findGroup(1);
-    assertThat(message(world.name, Phase.Restoring)).contains("all claims exist");
+    assertThat(message(world.name, Phase.Restoring))
+        .contains("all claims exist", "cannot grow", tenant + "/data (2Gi)");
     PersistentVolumeClaim first = claim().orElseThrow();
 
     fail(copyOf("data@1"), "kurve: the bucket is down");

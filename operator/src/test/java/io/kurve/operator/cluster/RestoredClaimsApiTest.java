@@ -59,6 +59,41 @@ class RestoredClaimsApiTest extends RestoreFixture {
     world.admin.resource(manifest(size)).fieldManager("application").serverSideApply();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aManifestWithAnAttributesClassAppliesToThePendingClaim(boolean classExists) {
+    if (classExists) {
+      world.create(
+          "{apiVersion: storage.k8s.io/v1, kind: VolumeAttributesClass, metadata: {name: %s}, driverName: csi.kurve.io, parameters: {iops: '500'}}"
+              .formatted(world.name));
+    }
+    PersistentVolumeClaim manifest = manifest("110M");
+    manifest.getSpec().setVolumeAttributesClassName(world.name);
+    start(SOURCE, BackupLabels.of(world.admin.resource(manifest).dryRun().create()));
+
+    world.admin.resource(manifest).fieldManager("application").serverSideApply();
+    finish();
+
+    assertThat(world.engine.rateLimits).isEqualTo(classExists ? List.of("500 IOPS") : List.of());
+    PersistentVolume volume =
+        world
+            .admin
+            .persistentVolumes()
+            .withName(claim().orElseThrow().getSpec().getVolumeName())
+            .require();
+    assertThat(volume.getSpec().getVolumeAttributesClassName())
+        .isEqualTo(classExists ? world.name : null);
+  }
+
+  @Test
+  void theRestoreNamesTheClaimsThatSharedTheOriginal() {
+    start(
+        SOURCE,
+        Map.of("kurve.io/storage-class", world.name, "kurve.io/shared-with", "a/files:b/files"));
+
+    assertThat(bind()).contains("no longer shares its file system with a/files, b/files");
+  }
+
   @Test
   void aCopyWithAnotherNameGetsTheSizeButNotTheLabels() {
     start("source: {claim: live}, target: {claim: data}", labelsFor("100Mi"));
@@ -111,8 +146,12 @@ class RestoredClaimsApiTest extends RestoreFixture {
     find("null", 112L << 20, labels);
   }
 
-  /** Ends the copy, and binds the claim as Kubernetes would. */
   private void finish() {
+    assertThat(bind()).endsWith("is restored and bound");
+  }
+
+  /** Ends the copy, binds the claim as Kubernetes would, and returns the final message. */
+  private String bind() {
     String name = claim().orElseThrow().getSpec().getVolumeName();
     addVolume(name);
     succeed(job("restore"), "");
@@ -124,7 +163,7 @@ class RestoredClaimsApiTest extends RestoreFixture {
     claim.getStatus().setCapacity(volume.getSpec().getCapacity());
     world.admin.resource(claim).updateStatus();
     world.backupPass();
-    assertThat(message(tenant, Phase.Completed)).endsWith("is restored and bound");
+    return message(tenant, Phase.Completed);
   }
 
   private static String request(PersistentVolumeClaim claim) {
