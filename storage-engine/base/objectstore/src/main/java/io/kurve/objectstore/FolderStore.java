@@ -11,6 +11,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -33,6 +34,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,8 +48,12 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FolderStore.class);
   private static final String UPLOADS = ".uploads";
   private static final Duration MAX_UPLOAD_AGE = Duration.ofDays(1);
-  private static final int DIRECTORY_MODE_BITS = 02777;
-  private static final int FILE_MODE_BITS = 0666;
+  private static final Pattern UPLOAD_NAME =
+      Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+
+  /** All parts of keys have this form, unlike a NAS's .snapshot, @eaDir, #recycle or lost+found. */
+  private static final Pattern KEY_PART = Pattern.compile("[a-z0-9][-a-z0-9._]*");
+
   private static final int MAX_THREADS = 16;
   private static final int MAX_READINGS = 50;
 
@@ -67,6 +74,7 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
 
   private final Path root;
   private final String rootKey;
+  private final FolderAccess access;
   private final DirectoryReader directories;
   private final Set<Path> durableDirectories = ConcurrentHashMap.newKeySet();
 
@@ -86,6 +94,7 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
   public FolderStore(Path parent, String rootKey, DirectoryReader directories) {
     this.root = parent.resolve(rootKey).toAbsolutePath();
     this.rootKey = rootKey;
+    this.access = new FolderAccess(root);
     this.directories = directories;
     requireRoot();
   }
@@ -111,12 +120,11 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
         () -> {
           Path file = pathOf(key);
           Path directory = Objects.requireNonNull(file.getParent());
-          Path upload =
-              createDirectory(root.resolve(UPLOADS)).resolve(UUID.randomUUID().toString());
+          Path upload = newUpload();
           createDirectory(directory);
           try {
             write(upload, content.slice());
-            inheritAccess(upload, FILE_MODE_BITS);
+            access.applyToFile(upload);
             Files.move(upload, file, StandardCopyOption.ATOMIC_MOVE);
           } catch (IOException failure) {
             // Before the deletion frees space.
@@ -142,31 +150,43 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
     }
   }
 
-  private Path createDirectory(Path directory) throws IOException {
-    if (!directory.equals(root) && !durableDirectories.contains(directory)) {
-      Path parent = createDirectory(Objects.requireNonNull(directory.getParent()));
+  private void createDirectory(Path directory) throws IOException {
+    if (directory.equals(root) || durableDirectories.contains(directory)) {
+      return;
+    }
+    Path parent = Objects.requireNonNull(directory.getParent());
+    createDirectory(parent);
+    if (access.passesOnGroup(parent)) {
       try {
-        inheritAccess(Files.createDirectory(directory), DIRECTORY_MODE_BITS);
+        access.applyToDirectory(Files.createDirectory(directory));
       } catch (FileAlreadyExistsException _) {
         // The command that has created it may not have synced it yet.
       }
-      sync(parent);
-      durableDirectories.add(directory);
+    } else if (!Files.isDirectory(directory)) {
+      createThroughRoot(directory);
     }
-    return directory;
+    sync(parent);
+    durableDirectories.add(directory);
   }
 
-  /** Otherwise a command that root runs would lock out the Jobs, which have another user. */
-  private void inheritAccess(Path path, int modeBits) throws IOException {
-    Files.readAttributes(root, "unix:mode,gid,uid")
-        .forEach((name, value) -> {
-          try {
-            Files.setAttribute(
-                path, "unix:" + name, name.equals("mode") ? (Integer) value & modeBits : value);
-          } catch (IOException refused) {
-            LOG.debug("{} keeps its own {}", path, name, refused);
-          }
-        });
+  private void createThroughRoot(Path directory) throws IOException {
+    Path temporary = Files.createDirectory(root.resolve(UUID.randomUUID().toString()));
+    access.applyToDirectory(temporary);
+    try {
+      Files.move(temporary, directory);
+    } catch (IOException failure) {
+      Files.delete(temporary);
+      // Another writer may have been faster.
+      if (!Files.isDirectory(directory)) {
+        throw failure;
+      }
+    }
+  }
+
+  private Path newUpload() throws IOException {
+    Path uploads = root.resolve(UPLOADS);
+    createDirectory(uploads);
+    return (access.passesOnGroup(uploads) ? uploads : root).resolve(UUID.randomUUID().toString());
   }
 
   private static void sync(Path directory) throws IOException {
@@ -224,17 +244,27 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
     return change(
         rootKey + UPLOADS,
         () -> {
-          Path uploads = root.resolve(UPLOADS);
-          for (String name : names(uploads)) {
-            if (attributes(uploads.resolve(name))
-                .filter(
-                    file -> file.lastModifiedTime().toInstant().plus(MAX_UPLOAD_AGE).isBefore(now))
-                .isPresent()) {
-              Files.deleteIfExists(uploads.resolve(name));
-            }
+          for (Path directory : List.of(root.resolve(UPLOADS), root)) {
+            names(directory).stream()
+                .filter(UPLOAD_NAME.asMatchPredicate())
+                .forEach(name -> deleteIfOld(directory.resolve(name), now));
           }
           return true;
         });
+  }
+
+  /** A file that stays costs only its space, so it must not stop a backup. */
+  private static void deleteIfOld(Path upload, Instant now) {
+    try {
+      if (attributes(upload)
+          .filter(BasicFileAttributes::isRegularFile)
+          .filter(file -> file.lastModifiedTime().toInstant().plus(MAX_UPLOAD_AGE).isBefore(now))
+          .isPresent()) {
+        Files.deleteIfExists(upload);
+      }
+    } catch (IOException refused) {
+      LOG.warn("the temporary file {} of an interrupted command stays", upload, refused);
+    }
   }
 
   @Override
@@ -262,7 +292,9 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
             }
             Optional<BasicFileAttributes> file = attributes(pathOf(key));
             if (file.filter(BasicFileAttributes::isDirectory).isPresent()) {
-              pending.add(key + "/");
+              if (!isAlias(pathOf(key))) {
+                pending.add(key + "/");
+              }
             } else if (key.compareTo(after) > 0) {
               // Also if it has just been deleted, because the reading may have missed its
               // replacement.
@@ -274,14 +306,23 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
         });
   }
 
+  /** A link back into the store, or above it, would list objects again under other keys. */
+  private boolean isAlias(Path directory) throws IOException {
+    if (!Files.isSymbolicLink(directory)) {
+      return false;
+    }
+    Path target = directory.toRealPath();
+    Path store = root.toRealPath();
+    return target.startsWith(store) || store.startsWith(target);
+  }
+
   /** One reading of a changing directory can miss both a deleted entry and its replacement. */
   private List<String> stableNames(Path directory) throws IOException {
     Set<String> previous = names(directory);
     for (int reading = 1; reading < MAX_READINGS; reading++) {
       Set<String> current = names(directory);
       if (current.equals(previous)) {
-        // Shares have hidden entries of their own, such as .snapshot.
-        return current.stream().filter(name -> !name.startsWith(".")).toList();
+        return List.copyOf(current);
       }
       previous = current;
     }
@@ -290,7 +331,9 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
 
   private Set<String> names(Path directory) throws IOException {
     try {
-      return directories.names(directory);
+      return directories.names(directory).stream()
+          .filter(KEY_PART.asMatchPredicate())
+          .collect(Collectors.toSet());
     } catch (NoSuchFileException _) {
       requireRoot();
       return Set.of();
@@ -312,6 +355,13 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
       return Optional.of(Files.readAttributes(file, BasicFileAttributes.class));
     } catch (NoSuchFileException _) {
       return Optional.empty();
+    } catch (FileSystemException failure) {
+      // Java reports no errno, so a failing link to another link counts as a loop.
+      if (Files.isSymbolicLink(file)
+          && Files.isSymbolicLink(file.resolveSibling(Files.readSymbolicLink(file)))) {
+        return Optional.empty();
+      }
+      throw failure;
     }
   }
 
@@ -348,7 +398,7 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
       return new KurveException(
           ErrorCode.REFUSED,
           text + "access is denied, or the share is read-only",
-          "give this user write access to " + root,
+          "give this user write access to " + root + " and everything in it",
           failure);
     }
     if (writes && root.toFile().getUsableSpace() < MIN_FREE_BYTES) {

@@ -14,16 +14,20 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class FolderStoreTest {
   private final Path folder;
@@ -69,7 +73,7 @@ final class FolderStoreTest {
       assertThat(await(store.inspect("r/", "", 9)))
           .allMatch(file -> file.sizeBytes() == content.length);
     }
-    Path killed = Files.writeString(root.resolve(".uploads/killed"), "half");
+    Path killed = Files.writeString(root.resolve(".uploads/" + UUID.randomUUID()), "half");
 
     assertThat(await(store.list("r/", "", 9))).containsExactly("r/a/b");
     assertThat(await(store.get("r/a/b", 5, Integer.MAX_VALUE)))
@@ -108,6 +112,35 @@ final class FolderStoreTest {
                 })) {
       assertThat(await(changing.list("r/", "", 9))).containsExactly("r/new");
       assertFails(ErrorCode.UNAVAILABLE, failing.list("r/", "", 9));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ".uploads", "a"})
+  void foreignEntriesAreNeitherReadNorDeleted(String place) throws IOException {
+    await(store.put("r/a/b", ByteBuffer.allocate(1)));
+    List<Path> foreign = new ArrayList<>();
+    for (String name :
+        List.of("@eaDir/x", "#recycle/x", "lost+found/x", ".snapshot/x", "Thumbs.db")) {
+      Path file = root.resolve(place).resolve(name);
+      Files.createDirectories(file.resolveSibling(""));
+      foreign.add(Files.createFile(file));
+    }
+    foreign.add(Files.createSymbolicLink(root.resolve(place).resolve("up"), folder));
+    foreign.add(Files.createSymbolicLink(root.resolve(place).resolve("alias"), root.resolve("a")));
+
+    await(store.deleteOldUploads(Instant.now().plus(Duration.ofDays(2))));
+
+    assertThat(await(store.list("r/", "", 99))).containsExactly("r/a/b");
+    assertThat(foreign).allMatch(Files::exists);
+  }
+
+  @Test
+  void aLoopOfLinksOrAChangingForeignFileFailsNoListing() throws IOException {
+    Files.createSymbolicLink(root.resolve("loop"), Path.of("loop"));
+    try (FolderStore busy =
+        new FolderStore(folder, "r/", _ -> Set.of("b", "loop", ".nfs" + UUID.randomUUID()))) {
+      assertThat(await(busy.list("r/", "", 9))).contains("r/b");
     }
   }
 

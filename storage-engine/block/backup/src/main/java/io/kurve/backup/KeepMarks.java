@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import io.kurve.core.metadata.Ancestry;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * The empty objects by which one file system keeps the objects that it reads in other prefixes:
@@ -16,6 +17,7 @@ import java.util.List;
  */
 final class KeepMarks {
   private static final String FOLDER = "keep/";
+  private static final Pattern NAME = Pattern.compile("\\d+\\.[-\\w]+\\.[-\\w]+");
 
   private final Repository bucket;
   private final FileSystemPrefix own;
@@ -45,11 +47,19 @@ final class KeepMarks {
 
   /** The keys of the others' marks on a pin of this file system. */
   List<String> on(long pin) {
-    return bucket.list(own.folder(bucket, FOLDER).key(pin + "."));
+    return list(pin + ".");
   }
 
   List<String> onAnyPin() {
-    return bucket.list(own.folder(bucket, FOLDER).key(""));
+    return list("");
+  }
+
+  /** Leaves out foreign objects, such as the one by which a bucket's browser marks a folder. */
+  private List<String> list(String start) {
+    String folder = own.folder(bucket, FOLDER).key("");
+    return bucket.list(folder + start).stream()
+        .filter(key -> NAME.matcher(key.substring(folder.length())).matches())
+        .toList();
   }
 
   private String key(Ancestry.Ancestor ancestor) {

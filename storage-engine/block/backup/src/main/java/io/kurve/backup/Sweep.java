@@ -65,8 +65,13 @@ final class Sweep {
    */
   Optional<String> run() {
     Census first = census();
-    List<Listed> batch = objects.list("", BATCH_KEYS);
-    while (!batch.isEmpty()) {
+    for (List<Listed> batch = objects.list("", BATCH_KEYS);
+        !batch.isEmpty();
+        batch = objects.list(batch.getLast().key(), BATCH_KEYS)) {
+      List<VolumeObjects.Stored> own = objects.parse(batch);
+      if (own.isEmpty()) {
+        continue;
+      }
       Census census = census();
       // Rule R13: only a tombstone proves that the listing has reached the catalog.
       if (repository.mayHideFolders() && !census.hasTombstone()) {
@@ -74,8 +79,7 @@ final class Sweep {
             ? Optional.of("the folder has data of this volume, but no catalog for it")
             : Optional.empty();
       }
-      collect(objects.parse(batch), census);
-      batch = objects.list(batch.getLast().key(), BATCH_KEYS);
+      collect(own, census);
     }
     workers.forEach(first.ended(), catalog::remove);
     return first.obstacle();

@@ -142,6 +142,7 @@ final class InterleavingTest {
     try (FolderStore store = new FolderStore(folder, ROOT)) {
       rig.snapshot("a", 0);
       rig.create(store, "a");
+      Files.createFile(Files.createDirectory(root.resolve("data/foreign")).resolve("notes.txt"));
       Files.move(root.resolve("catalog"), folder.resolve("hidden"));
 
       assertThat(rig.sweep(store).warnings())
@@ -154,7 +155,7 @@ final class InterleavingTest {
       assertThat(rig.restore(store, Rig.named("a"), new MemoryCluster(2)).blocks)
           .isEqualTo(rig.volume.blocks);
       rig.delete(store, "a");
-      assertThat(await(store.list("", "", 1))).isEmpty();
+      assertThat(await(store.list("", "", 9))).containsExactly(ROOT + "data/foreign/notes.txt");
     }
   }
 

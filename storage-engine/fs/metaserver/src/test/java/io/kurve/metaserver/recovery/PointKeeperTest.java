@@ -224,6 +224,8 @@ final class PointKeeperTest {
     String mark = PREFIX.cluster().value() + "/" + PREFIX.uuid() + "/keep/5.cluster.uuid";
     await(bucket.put(mark, ByteBuffer.allocate(0)));
 
+    await(bucket.put(mark.replace("5.cluster.uuid", "55.DS_Store"), ByteBuffer.allocate(0)));
+
     assertThat(finish(keeper.mayRelease(5))).isFalse();
     assertThat(finish(keeper.mayRelease(55))).isTrue();
   }
