@@ -30,13 +30,27 @@ final class RestoreWriter {
 
   /** Returns false unless the volume holds an interrupted restore of the same backup. */
   boolean resume() {
-    byte[] block = new byte[Geometry.BLOCK_BYTES];
-    TemporaryVolume.awaitIo(volume, volume.read(0, ByteBuffer.wrap(block)));
     Optional<ResumePoint> saved =
-        ResumePoint.decode(block, download.backup().id(), volume.volume().id());
+        ResumePoint.decode(firstBlock(volume), download.backup().id(), volume.volume().id());
     reached = saved.orElse(ResumePoint.START);
     hasPoint = saved.isPresent();
     return hasPoint;
+  }
+
+  static byte[] firstBlock(BlockVolume volume) {
+    byte[] block = new byte[Geometry.BLOCK_BYTES];
+    TemporaryVolume.awaitIo(volume, volume.read(0, ByteBuffer.wrap(block)));
+    return block;
+  }
+
+  /** Makes a finished copy resumable again, so that the next run repeats only the first range. */
+  void recordEnd() {
+    if (!reached.equals(ResumePoint.START)) {
+      TemporaryVolume.awaitIo(
+          volume,
+          volume.write(
+              0, ByteBuffer.wrap(reached.encode(download.backup().id(), volume.volume().id()))));
+    }
   }
 
   void run() {

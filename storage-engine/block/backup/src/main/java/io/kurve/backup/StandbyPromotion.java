@@ -13,7 +13,6 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import java.time.Instant;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +76,9 @@ public final class StandbyPromotion {
       members.keySet().retainAll(waiting);
       promoted.putAll(switchOver(members, instant));
     }
-    promoted.values().forEach(volume -> deletePointsAfter(volume, Instant.MIN));
+    promoted
+        .values()
+        .forEach(volume -> deletePoints(StandbyPoint.list(cluster.snapshots(), volume.id())));
     return new Promoted(List.copyOf(promoted.values()), taken);
   }
 
@@ -123,7 +124,7 @@ public final class StandbyPromotion {
         .flatMap(List::stream)
         .filter(time -> !time.isAfter(asOf.orElse(Instant.MAX)))
         .filter(time -> times.values().stream().allMatch(own -> own.contains(time)))
-        .max(Comparator.naturalOrder())
+        .findFirst()
         .orElseThrow(() ->
             new KurveException(
                 ErrorCode.NOT_FOUND,
@@ -252,8 +253,14 @@ public final class StandbyPromotion {
   }
 
   private void deletePointsAfter(Volume volume, Instant instant) {
-    StandbyPoint.list(cluster.snapshots(), volume.id()).stream()
-        .filter(point -> point.taken().isAfter(instant))
-        .forEach(point -> await(cluster.snapshots().deleteSnapshot(point.snapshot().id())));
+    deletePoints(
+        StandbyPoint.list(cluster.snapshots(), volume.id()).stream()
+            .dropWhile(point -> !point.taken().equals(instant))
+            .skip(1)
+            .toList());
+  }
+
+  private void deletePoints(List<StandbyPoint> points) {
+    points.forEach(point -> await(cluster.snapshots().deleteSnapshot(point.snapshot().id())));
   }
 }

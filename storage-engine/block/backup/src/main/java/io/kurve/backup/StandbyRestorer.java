@@ -5,6 +5,7 @@ import static io.kurve.core.failure.Stages.await;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.BackupDates;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Snapshots;
@@ -16,6 +17,7 @@ import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -76,13 +78,16 @@ public final class StandbyRestorer {
       existing.map(VolumeAdmin.VolumeUse::volume).ifPresent(volume -> prepare(volume, backup));
       try (StandbyVolume volume =
           new StandbyVolume(cluster, existing.orElseGet(() -> create(download)))) {
+        if (existing.isPresent() && volume.points().isEmpty()) {
+          completeEarlierCopy(volume, backup);
+        }
         Optional<StandbyPoint> base = baseFor(volume.points(), backup);
         // Otherwise the source's pruning could take the backup that the next run continues from.
         download.setKeepsLease(
             base.map(point -> point.backup().equals(backup.id().value())).orElse(true));
         if (base.isEmpty()) {
           fill(volume, download, existing.isEmpty());
-        } else if (base.get().taken().isBefore(backup.source().taken())) {
+        } else if (!base.get().taken().equals(backup.source().taken())) {
           // Also first, because the volume may have reached its limit of snapshots.
           request.keep().ifPresent(_ -> expire(volume.points()));
           advance(volume, download, base.get());
@@ -203,7 +208,9 @@ public final class StandbyRestorer {
     }
     StandbyPoint base = points.getLast();
     if (!base.source().equals(sourceOf(backup))
-        || backup.volumeCreated().isAfter(base.taken())
+        // A volume that seems newer than its own snapshot was created under a wrong clock.
+        || (backup.volumeCreated().isAfter(base.taken())
+            && !backup.volumeCreated().isAfter(backup.source().taken()))
         // An older volume can get the source's name too, as it leaves the recycle bin.
         || Stream.of(base.creation(), creationOf(backup))
                 .filter(creation -> !creation.equals(StandbyPoint.UNKNOWN_CREATION))
@@ -212,7 +219,7 @@ public final class StandbyRestorer {
             > 1) {
       throw ofAnotherVolume(backup);
     }
-    if (backup.source().taken().isBefore(base.taken())) {
+    if (isOlder(backup, base)) {
       throw new KurveException(
           ErrorCode.REFUSED,
           "backup %s is older than the standby of %s, which has the data of %s"
@@ -220,6 +227,15 @@ public final class StandbyRestorer {
           "apply a newer backup, or restore this one under another name");
     }
     return Optional.of(base);
+  }
+
+  /** A date in the future says nothing about the order, but a volume's backup ids always rise. */
+  private boolean isOlder(Description backup, StandbyPoint base) {
+    Instant taken = backup.source().taken();
+    Instant now = repository.now();
+    return BackupDates.isInFuture(taken, now) == BackupDates.isInFuture(base.taken(), now)
+        ? taken.isBefore(base.taken())
+        : backup.id().value().compareTo(base.backup()) < 0;
   }
 
   private KurveException ofAnotherVolume(Description backup) {
@@ -245,14 +261,55 @@ public final class StandbyRestorer {
   private void fill(StandbyVolume volume, Download download, boolean isNew) {
     BlockVolume blocks = volume.blocks();
     RestoreWriter writer = new RestoreWriter(blocks, download);
-    if ((isNew && blocks.volume().mappedBytes() == 0) || writer.resume()) {
+    if (isNew && blocks.volume().mappedBytes() == 0) {
+      writer.run();
+    } else if (writer.resume()) {
+      volume.requireSnapshots();
       writer.run();
     } else {
       // The following writes would make another backup's resume point wrong.
       TemporaryVolume.awaitIo(blocks, blocks.discard(0, Geometry.BLOCK_BYTES));
       write(volume, download, Optional.empty(), Optional.empty());
     }
-    finish(volume, download);
+    try {
+      finish(volume, download);
+    } catch (KurveException refusal) {
+      // Other volumes, such as standbys that began at the same time, have taken the reserve.
+      if (refusal.code() == ErrorCode.NO_SPACE && volume.points().isEmpty()) {
+        writer.recordEnd();
+      }
+      throw refusal;
+    }
+  }
+
+  /** Finishing an earlier backup's first copy and applying the changes spares a second download. */
+  private void completeEarlierCopy(StandbyVolume volume, Description next) {
+    byte[] block = RestoreWriter.firstBlock(volume.blocks());
+    new Catalog(repository)
+        .entries(next.name().volume()).stream()
+            .filter(entry -> entry.id().compareTo(next.id()) < 0)
+            .filter(entry ->
+                ResumePoint.decode(block, entry.id(), volume.blocks().volume().id()).isPresent())
+            .findFirst()
+            .flatMap(entry -> openBase(entry.id().value()))
+            .ifPresent(opened -> {
+              try (Download earlier = opened) {
+                Description last = earlier.description();
+                if (sourceOf(last).equals(sourceOf(next))
+                    && last.volumeCreated().equals(next.volumeCreated())
+                    && last.source().taken().isBefore(next.source().taken())) {
+                  earlier.setKeepsLease(true);
+                  fill(volume, earlier, false);
+                }
+              } catch (KurveException failure) {
+                // The damage of an earlier backup must not hold up the next one.
+                if (failure.code() != ErrorCode.BAD_STORE
+                    && failure.code() != ErrorCode.NOT_FOUND) {
+                  throw failure;
+                }
+                warnOfFullComparison(failure.text());
+              }
+            });
   }
 
   private void advance(StandbyVolume volume, Download download, StandbyPoint base) {
@@ -263,7 +320,7 @@ public final class StandbyRestorer {
               .formatted(request.name(), MAX_POINTS),
           "add --keep N, with a lower N, to delete the older ones");
     }
-    Optional<Download> previous = openBase(base);
+    Optional<Download> previous = openBase(base.backup());
     previous.ifPresent(download::leaseWith);
     write(volume, download, previous.map(_ -> base), previous.map(Download::reader));
     finish(volume, download);
@@ -271,10 +328,10 @@ public final class StandbyRestorer {
     previous.ifPresent(Download::close);
   }
 
-  private Optional<Download> openBase(StandbyPoint base) {
+  private Optional<Download> openBase(String backupId) {
     String cause = "it is deleted";
     for (Catalog.Entry entry : new Catalog(repository).entries(request.backup().name().volume())) {
-      if (entry.id().value().equals(base.backup())) {
+      if (entry.id().value().equals(backupId)) {
         try {
           return Optional.of(open(new Selection(entry.name(), Optional.of(entry.id()))));
         } catch (KurveException unusable) {
@@ -285,10 +342,14 @@ public final class StandbyRestorer {
         }
       }
     }
+    warnOfFullComparison(cause);
+    return Optional.empty();
+  }
+
+  private void warnOfFullComparison(String cause) {
     progress.warn(
         "all data is downloaded and compared, because the standby's last backup is unusable: "
             + cause);
-    return Optional.empty();
   }
 
   private void write(

@@ -159,6 +159,12 @@ final class StandbyVolume implements AutoCloseable {
     return changes(present, Optional.of(point), workers);
   }
 
+  /** Throws while the pool refuses snapshots of the volume, and so would refuse its next point. */
+  void requireSnapshots() {
+    Snapshot probe = takeComparison(StandbyPoint.comparisonName(opened.attachment()));
+    await(cluster.snapshots().deleteSnapshot(probe.id()));
+  }
+
   private Snapshot takeComparison(String name) {
     await(cluster.snapshots().listSnapshots(Optional.of(record.id()))).stream()
         .filter(StandbyPoint::isComparison)

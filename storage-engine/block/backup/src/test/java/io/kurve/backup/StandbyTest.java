@@ -15,6 +15,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.volume.VolumeFixture;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -353,6 +354,53 @@ final class StandbyTest {
     site.refusedSnapshots = "";
     apply("a");
     assertNewestPointIs("a");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "b"})
+  void aFirstCopyWhosePointWasRefusedIsNotDownloadedAgain(String next) {
+    rig.backUp("a", 0, MIB, 2 * MIB, 3 * MIB);
+    rig.backUp("b", MIB + BLOCK);
+    site.refusedSnapshots = ".*";
+    Rig.assertFails(ErrorCode.NO_SPACE, "the cluster answers", () -> apply("a"));
+    site.refusedSnapshots = "";
+    FaultyBucket view = rig.view();
+
+    apply(view, Rig.named(next), "new");
+
+    assertNewestPointIs(next);
+    assertThat(view.requests("GET " + Rig.DATA))
+        .as("the first range, and the changes")
+        .hasSize(next.equals("a") ? 1 : 2);
+  }
+
+  @Test
+  void r8ABackupFromTheFutureKeepsOutNoLaterOne() {
+    Instant future = rig.now.plus(Duration.ofDays(3000));
+    rig.volume.record = VolumeFixture.from(rig.volume.record).created(future).build();
+    rig.cluster.time = Optional.of(future);
+    follow("wrong", 0);
+    rig.cluster.time = Optional.empty();
+    follow("b", MIB);
+    follow("c", BLOCK);
+
+    Rig.assertFails(ErrorCode.REFUSED, "standby of new", () -> apply("wrong"));
+    promote("new");
+
+    assertThat(site.active("new").orElseThrow().blocks).isEqualTo(rig.cluster.content("c"));
+  }
+
+  @Test
+  void r10APromotionLeavesAnOrdinaryVolumeAloneAndNamesNoInstant() {
+    rig.snapshot("a", 0);
+
+    StandbyPromotion.Promoted promoted =
+        new StandbyPromotion(rig.cluster, Runnable::run, rig.progress)
+            .promote(List.of("db"), Optional.empty());
+
+    assertThat(promoted.taken()).isEmpty();
+    assertThat(await(rig.cluster.snapshots().listSnapshots(Optional.of(rig.volume.record.id()))))
+        .hasSize(1);
   }
 
   private static List<Pool> poolWithFullReserve(long bytes) {

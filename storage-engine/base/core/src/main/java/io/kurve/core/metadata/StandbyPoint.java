@@ -46,11 +46,11 @@ public record StandbyPoint(
     return TIME.format(taken) + "-" + source + creation + "-" + backup;
   }
 
-  /** Oldest first. */
+  /** In the order of their application, which a wrong date at the source does not change. */
   public static List<StandbyPoint> list(Snapshots mds, VolumeId volume) {
     return Stages.await(mds.listSnapshots(Optional.of(volume))).stream()
         .flatMap(snapshot -> of(snapshot).stream())
-        .sorted(Comparator.comparing(StandbyPoint::taken))
+        .sorted(Comparator.comparing(point -> point.snapshot().id()))
         .toList();
   }
 
