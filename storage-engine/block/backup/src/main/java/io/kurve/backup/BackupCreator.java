@@ -134,6 +134,12 @@ public final class BackupCreator {
               .or(this::upload);
       if (manifest.isPresent()) {
         catalog.abandon(request.name().volume(), interrupted);
+        Stream.concat(
+                relatives.stream().map(Relative::description),
+                Stream.of(manifest.get().description()))
+            .flatMap(backup -> Chronology.futureWarning(backup, repository.now()).stream())
+            .findFirst()
+            .ifPresent(progress::warn);
       }
       return manifest.map(Manifest::toBackup);
     }

@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -141,21 +141,23 @@ public final class Backups implements StoredBackups {
           "give --label KEY=VALUE and a --keep of 1 or more");
     }
     List<Catalog.Described> all = described(volume);
-    Map<String, Integer> seen = new HashMap<>();
     List<Catalog.Described> surplus = new ArrayList<>();
-    for (Catalog.Described one :
+    List<String> wrongDates = new ArrayList<>();
+    for (List<Catalog.Described> series :
         all.stream()
             .filter(
                 one -> PRUNABLE.contains(one.backup().state()) && one.backup().hasLabels(labels))
-            .sorted(Comparator.comparing(one -> source(one).taken()))
-            .toList()
-            .reversed()) {
-      String group = source(one).cluster() + " " + one.entry().name().volume();
-      if (seen.getOrDefault(group, 0) >= keep) {
-        surplus.addFirst(one);
-      } else if (one.backup().state() == Backup.State.COMPLETE) {
-        seen.merge(group, 1, Integer::sum);
-      }
+            .collect(
+                Collectors.groupingBy(
+                    one -> source(one).cluster() + " " + one.entry().name().volume(),
+                    TreeMap::new,
+                    Collectors.toCollection(ArrayList::new)))
+            .values()) {
+      Chronology chronology =
+          new Chronology(series.stream().map(Catalog.Described::backup).toList(), repository.now());
+      wrongDates.addAll(chronology.warnings());
+      series.sort(Comparator.comparing(Catalog.Described::backup, chronology.order()));
+      surplus.addAll(beforeNewest(series, keep));
     }
     List<String> passedOver =
         all.stream()
@@ -169,11 +171,24 @@ public final class Backups implements StoredBackups {
                             .formatted(backup.name(), backup.id(), problem.text()))
                     .stream())
             .collect(Collectors.toCollection(ArrayList::new));
+    passedOver.addAll(wrongDates);
     List<Catalog.Described> unused = new ArrayList<>();
     for (Catalog.Described one : surplus) {
       inUseWarning(one.backup()).ifPresentOrElse(passedOver::add, () -> unused.add(one));
     }
     return deleteAll(unused, abandonAfter, passedOver);
+  }
+
+  /** The backups that are followed by this many complete ones. */
+  private static List<Catalog.Described> beforeNewest(
+      List<Catalog.Described> oldestFirst, int keep) {
+    int end = oldestFirst.size();
+    int kept = 0;
+    while (end > 0 && kept < keep) {
+      end--;
+      kept += oldestFirst.get(end).backup().state() == Backup.State.COMPLETE ? 1 : 0;
+    }
+    return oldestFirst.subList(0, end);
   }
 
   private Optional<String> inUseWarning(Backup backup) {

@@ -3,6 +3,7 @@ package io.kurve.backup;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.BackupLabelKeys;
+import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.unit.Moment;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,6 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Chooses the backup of each claim that a KurveSchedule has backed up (rules R1 and R3). The
@@ -74,11 +76,20 @@ public final class ClaimBackups {
           .thenComparing(one -> one.backup().id());
 
   /**
-   * By namespace and claim.
+   * By namespace and claim. The dates decide, as they must for a search up to some date.
    *
    * @throws KurveException INVALID_ARGUMENT if a person must choose a cluster or a schedule
    */
   public static List<Choice> choose(List<Candidate> all) {
+    return choose(all, BY_TIME);
+  }
+
+  /** Chooses the backups that were really made last, whatever their dates. */
+  public static List<Choice> choose(List<Candidate> all, Chronology chronology) {
+    return choose(all, Comparator.comparing(Candidate::backup, chronology.order()));
+  }
+
+  private static List<Choice> choose(List<Candidate> all, Comparator<Candidate> order) {
     List<Choice> choices = new ArrayList<>();
     by(
             all.stream()
@@ -93,13 +104,17 @@ public final class ClaimBackups {
               "choose one with --source-cluster ID, or with source.clusterId in a KurveRestore");
           List<Candidate> usable = usable(backups);
           by(backups, Candidate::claim)
-              .forEach((claim, own) -> choices.add(choose(namespace, claim, own, usable)));
+              .forEach((claim, own) -> choices.add(choose(namespace, claim, own, usable, order)));
         });
     return choices;
   }
 
   private static Choice choose(
-      String namespace, String claim, List<Candidate> own, List<Candidate> usable) {
+      String namespace,
+      String claim,
+      List<Candidate> own,
+      List<Candidate> usable,
+      Comparator<Candidate> order) {
     if (own.stream().anyMatch(Candidate::isGrouped)) {
       requireOne(
           own,
@@ -108,12 +123,12 @@ public final class ClaimBackups {
           "choose one with --label kurve.io/schedule=NAME, or with source.schedule in a KurveRestore");
     }
     Optional<Candidate> newest =
-        usable.stream().filter(one -> one.claim().equals(claim)).max(BY_TIME);
+        usable.stream().filter(one -> one.claim().equals(claim)).max(order);
     String schedule = newest.orElse(own.getLast()).schedule();
     Optional<String> group =
         usable.stream()
             .filter(one -> one.schedule().equals(schedule))
-            .max(BY_TIME)
+            .max(order)
             .filter(Candidate::isGrouped)
             .map(Candidate::group);
     if (group.isPresent() && !group.equals(newest.map(Candidate::group))) {
@@ -121,6 +136,28 @@ public final class ClaimBackups {
     }
     return new Choice(
         namespace, claim, newest.isPresent() ? State.RESTORABLE : State.INCOMPLETE, newest);
+  }
+
+  /**
+   * Says which claims of these namespaces no longer share a file system after a restore.
+   *
+   * @param all of all namespaces, because only the owner's claim has backups
+   */
+  public static List<String> sharingWarnings(List<Candidate> all, NamespacePatterns namespaces) {
+    List<String> warnings = new ArrayList<>();
+    by(all, one -> one.namespace() + "/" + one.claim())
+        .forEach((owner, backups) -> {
+          String label = Collections.max(backups, BY_TIME).label(BackupLabelKeys.SHARED_WITH);
+          List<String> others = List.of(label.split(BackupLabelKeys.CLAIM_SEPARATOR));
+          if (!label.isEmpty()
+              && Stream.concat(Stream.of(owner), others.stream())
+                  .anyMatch(claim -> namespaces.matches(claim.replaceFirst("/.*", "")))) {
+            warnings.add(
+                "a restore does not share the file system of claim %s with %s again — restore %1$s, and write the other PersistentVolumes with its new handle"
+                    .formatted(owner, String.join(", ", others)));
+          }
+        });
+    return warnings;
   }
 
   /** The complete backups, without those whose group lacks a member. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.BackupLabelKeys;
+import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Instant;
 import java.util.List;
@@ -16,6 +17,7 @@ final class ClaimBackupsTest {
   private final Rig rig = new Rig();
   private MemoryCluster cluster = rig.cluster;
   private String schedule = "often";
+  private Map<String, String> moreLabels = Map.of();
 
   /** A size of 0 stands for a schedule without groups. */
   private void backUp(int run, int groupSize, String... claims) {
@@ -33,6 +35,7 @@ final class ClaimBackupsTest {
                   claim,
                   BackupLabelKeys.SCHEDULE,
                   schedule));
+      labels.putAll(moreLabels);
       if (groupSize > 0) {
         labels.put(BackupLabelKeys.GROUP_SIZE, "" + groupSize);
       }
@@ -43,10 +46,12 @@ final class ClaimBackupsTest {
     }
   }
 
+  private List<ClaimBackups.Candidate> candidates() {
+    return rig.list().stream().map(backup -> new ClaimBackups.Candidate(backup, false)).toList();
+  }
+
   private List<String> chosen() {
-    return ClaimBackups.choose(
-            rig.list().stream().map(backup -> new ClaimBackups.Candidate(backup, false)).toList())
-        .stream()
+    return ClaimBackups.choose(candidates(), new Chronology(rig.list(), rig.now)).stream()
         .map(choice ->
             choice
                 .backup()
@@ -70,6 +75,7 @@ final class ClaimBackupsTest {
 
   @Test
   void withoutGroupsEachClaimGetsItsNewestBackupOfAnySchedule() {
+    cluster.time = Optional.of(Instant.EPOCH);
     rig.backUp("unlabelled", 0);
     backUp(1, 0, "data", "wal");
     schedule = "nightly";
@@ -89,5 +95,30 @@ final class ClaimBackupsTest {
     backUp(3, 0, "data");
     Rig.assertFails(
         ErrorCode.INVALID_ARGUMENT, "several clusters: " + rig.cluster.id(), this::chosen);
+  }
+
+  @Test
+  void r1AGroupFromTheFutureHidesNoLaterOne() {
+    backUp(1, 2, "data", "wal");
+    backUp(Integer.MAX_VALUE, 2, "data", "left");
+    backUp(3, 2, "data", "wal");
+
+    assertThat(chosen()).containsExactly("data@3", "left SKIPPED", "wal@3");
+  }
+
+  @Test
+  void aRestoreOfEitherNamespaceSaysThatAFileSystemIsNotSharedAgain() {
+    moreLabels = Map.of(BackupLabelKeys.SHARED_WITH, "audit/old:reports/files");
+    backUp(1, 1, "files");
+
+    for (String namespace : List.of("shop", "reports")) {
+      assertThat(
+              ClaimBackups.sharingWarnings(candidates(), new NamespacePatterns(List.of(namespace))))
+          .singleElement()
+          .asString()
+          .contains("shop/files with audit/old, reports/files");
+    }
+    assertThat(ClaimBackups.sharingWarnings(candidates(), new NamespacePatterns(List.of("other"))))
+        .isEmpty();
   }
 }

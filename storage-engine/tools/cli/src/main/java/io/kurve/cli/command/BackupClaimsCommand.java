@@ -2,6 +2,7 @@ package io.kurve.cli.command;
 
 import io.kurve.backup.Backup;
 import io.kurve.backup.Backups;
+import io.kurve.backup.Chronology;
 import io.kurve.backup.ClaimBackups;
 import io.kurve.backup.FileSystemBackups;
 import io.kurve.backup.StoredBackups;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -83,8 +85,8 @@ final class BackupClaimsCommand implements Callable<Integer> {
       throw invalid.get();
     }
     Map<String, String> wanted = labels.labels();
-    List<ClaimBackups.Candidate> candidates = new ArrayList<>();
-    List<String> warnings = new ArrayList<>();
+    List<ClaimBackups.Candidate> all = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
     try (BackupStore store = options.openToRead()) {
       for (StoredBackups kind :
           List.of(new Backups(store.repository()), new FileSystemBackups(store.repository()))) {
@@ -92,19 +94,33 @@ final class BackupClaimsCommand implements Callable<Integer> {
           ClaimBackups.Candidate candidate =
               new ClaimBackups.Candidate(backup, kind instanceof FileSystemBackups);
           // A backup without a description could be of any claim.
-          if (backup.description().isEmpty()
-              || (backup.hasLabels(wanted) && matches(candidate, patterns))) {
-            backup.description().ifPresent(_ -> candidates.add(candidate));
-            backup
-                .problem()
-                .ifPresent(problem ->
-                    warnings.add(
-                        BackupView.of(backup).title() + " is passed over: " + problem.text()));
+          if (backup.description().isEmpty()) {
+            problemOf(backup).ifPresent(problems::add);
+          } else if (backup.hasLabels(wanted) && isOfSource(candidate)) {
+            all.add(candidate);
           }
         }
       }
     }
-    List<ClaimView> claims = ClaimBackups.choose(candidates).stream().map(ClaimView::of).toList();
+    List<ClaimBackups.Candidate> selected =
+        all.stream().filter(one -> patterns.matches(one.namespace())).toList();
+    List<ClaimBackups.Candidate> inTime = selected.stream().filter(this::isInTime).toList();
+    inTime.forEach(one -> problemOf(one.backup()).ifPresent(problems::add));
+    Chronology chronology =
+        new Chronology(
+            selected.stream().map(ClaimBackups.Candidate::backup).toList(), Instant.now());
+    // A restore's status shows the first warning, and only the number of the others.
+    List<String> warnings =
+        Stream.of(
+                chronology.warnings(),
+                problems,
+                ClaimBackups.sharingWarnings(
+                    all.stream().filter(this::isInTime).toList(), patterns))
+            .flatMap(List::stream)
+            .toList();
+    List<ClaimView> claims =
+        (asOf == null ? ClaimBackups.choose(inTime, chronology) : ClaimBackups.choose(inTime))
+            .stream().map(ClaimView::of).toList();
     if (!options.output.json()) {
       warnings.forEach(warning -> session.console().progress("warning: " + warning));
     }
@@ -112,11 +128,19 @@ final class BackupClaimsCommand implements Callable<Integer> {
     return 0;
   }
 
-  private boolean matches(ClaimBackups.Candidate candidate, NamespacePatterns patterns) {
-    return patterns.matches(candidate.namespace())
-        && (source == null || source.equals(candidate.source().cluster().value()))
-        && (asOf == null
-            || !candidate.source().taken().truncatedTo(ChronoUnit.SECONDS).isAfter(asOf));
+  private static Optional<String> problemOf(Backup backup) {
+    return backup
+        .problem()
+        .map(problem -> BackupView.of(backup).title() + " is passed over: " + problem.text());
+  }
+
+  private boolean isOfSource(ClaimBackups.Candidate candidate) {
+    return source == null || source.equals(candidate.source().cluster().value());
+  }
+
+  private boolean isInTime(ClaimBackups.Candidate candidate) {
+    return asOf == null
+        || !candidate.source().taken().truncatedTo(ChronoUnit.SECONDS).isAfter(asOf);
   }
 
   private static String table(List<ClaimView> claims) {

@@ -3,8 +3,10 @@ package io.kurve.cli.command;
 import io.kurve.backup.Backup;
 import io.kurve.backup.BackupId;
 import io.kurve.backup.Backups;
+import io.kurve.backup.Chronology;
 import io.kurve.cli.output.Console;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -40,7 +42,11 @@ record BackupOutput(Console console) {
       BackupTimeOptions time,
       BiConsumer<String, BackupId> requireNewest,
       String otherKindHint) {
-    List<BackupView> backups = time.select(views(all));
+    Chronology chronology = new Chronology(all, Instant.now());
+    List<BackupView> backups = time.select(all, chronology);
+    if (!output.json()) {
+      chronology.warnings().forEach(warning -> console.progress("warning: " + warning));
+    }
     if (time.newest) {
       backups.forEach(chosen -> requireNewest.accept(chosen.volume(), new BackupId(chosen.id())));
     }

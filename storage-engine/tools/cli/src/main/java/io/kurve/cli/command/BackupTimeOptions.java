@@ -1,5 +1,7 @@
 package io.kurve.cli.command;
 
+import io.kurve.backup.Backup;
+import io.kurve.backup.Chronology;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -21,21 +23,32 @@ final class BackupTimeOptions {
           "only the finished backup with the newest snapshot; a damaged one only if there is no other")
   boolean newest;
 
+  /** Without {@code --as-of}, the newest backup is the one that was really made last. */
+  List<BackupView> select(List<Backup> backups, Chronology chronology) {
+    return newest && asOf == null
+        ? newestOf(BackupOutput.views(backups.stream().sorted(chronology.order()).toList()))
+        : select(BackupOutput.views(backups));
+  }
+
+  List<BackupView> select(List<BackupView> backups) {
+    List<BackupView> inTime = backups.stream().filter(this::isInTime).toList();
+    return newest
+        ? newestOf(
+            inTime.stream()
+                .sorted(Comparator.comparing(backup -> backup.taken().orElse(Instant.MIN)))
+                .toList())
+        : inTime;
+  }
+
   /**
    * An unreadable backup can be the newest, so that nobody gets an older one without noticing. A
    * damaged one has been reported by its verification, and is only the last resort.
    */
-  List<BackupView> select(List<BackupView> backups) {
-    List<BackupView> inTime = backups.stream().filter(this::isInTime).toList();
-    if (!newest) {
-      return inTime;
-    }
-    return inTime.stream()
+  private static List<BackupView> newestOf(List<BackupView> oldestFirst) {
+    return oldestFirst.reversed().stream()
         .filter(backup -> !backup.state().equals("incomplete"))
-        .max(
-            Comparator.comparing((BackupView backup) -> !backup.state().equals("damaged"))
-                .thenComparing(backup -> backup.taken().orElse(Instant.MIN)))
-        .stream()
+        .sorted(Comparator.comparing(backup -> backup.state().equals("damaged")))
+        .limit(1)
         .toList();
   }
 

@@ -4,6 +4,7 @@ import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.backup.Backup;
 import io.kurve.backup.BackupName;
+import io.kurve.backup.Chronology;
 import io.kurve.backup.FileSystemPrefix;
 import io.kurve.backup.Importer;
 import io.kurve.core.failure.ErrorCode;
@@ -16,6 +17,7 @@ import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -106,7 +108,7 @@ final class RecoveryPointCommand {
           "neither a file system nor a bucket is given",
           "give NAME, --s3 URL or both");
     }
-    List<BackupView> views = time.select(BackupOutput.views(points));
+    List<BackupView> views = time.select(points, new Chronology(points, Instant.now()));
     return printer.show(
         output,
         Map.of("recovery_points", views),
