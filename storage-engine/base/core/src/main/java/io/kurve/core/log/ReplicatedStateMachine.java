@@ -4,6 +4,7 @@ import io.kurve.core.id.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * One replica of a copyset, as its log sees it.
@@ -19,6 +20,15 @@ public interface ReplicatedStateMachine<R> {
 
   /** A reply that depends on control state and command only; the same on every replica. */
   R apply(LogPosition at, ByteBuffer command);
+
+  /**
+   * The same for a log that keeps commands in memory, where they can be damaged.
+   *
+   * @param logged reads the command again from this replica's disk; blocks
+   */
+  default R apply(LogPosition at, ByteBuffer command, Supplier<ByteBuffer> logged) {
+    return apply(at, command);
+  }
 
   /**
    * A command is about to be written to this replica's log, and may never be applied. A chance to

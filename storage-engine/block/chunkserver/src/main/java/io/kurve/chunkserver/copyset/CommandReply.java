@@ -2,11 +2,19 @@ package io.kurve.chunkserver.copyset;
 
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.metadata.Lineage;
+import java.nio.ByteBuffer;
 
 /** What the state machine says to a command; the same on every replica. */
 public sealed interface CommandReply {
   /** In effect, by this entry or by an earlier one of the same request. */
   record Done() implements CommandReply {}
+
+  /**
+   * As {@link Done}, but only this replica says so: the payload was damaged in its memory.
+   *
+   * @param command as the log has it
+   */
+  record Reread(ByteBuffer command) implements CommandReply {}
 
   /** The attachment has no grant here, or has one no longer. */
   record Fenced(String why) implements CommandReply {}

@@ -50,6 +50,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One replica of a copyset: control state in memory, blocks in the chunk store.
@@ -73,6 +75,8 @@ import org.jspecify.annotations.Nullable;
  * enough to read it.
  */
 public final class CopysetStateMachine implements ReplicatedStateMachine<CommandReply> {
+  private static final Logger LOG = LoggerFactory.getLogger(CopysetStateMachine.class);
+
   private final CopysetKey copyset;
   private final SlotStore store;
   private final ControlWriter writer;
@@ -155,6 +159,11 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   @Override
   public CommandReply apply(LogPosition at, ByteBuffer bytes) {
+    return apply(at, bytes, bytes::duplicate);
+  }
+
+  @Override
+  public CommandReply apply(LogPosition at, ByteBuffer bytes, Supplier<ByteBuffer> logged) {
     applying.lock();
     try {
       if (isInstalling() || at.index() <= position.index()) {
@@ -163,30 +172,49 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       skipNothing();
       installer.caughtUp();
       begunIndex = at.index();
-      CommandReply reply =
-          switch (decode(at, bytes)) {
-            case BlockChange change -> applyBlockChange(at, change);
-            case MdsCommand command -> applyMdsCommand(command);
-            case Command.Copy copy -> applyCopy(at, copy);
-            case Command.EndHold(VolumeId volume, long snapshot) -> {
-              lock(controlLock, () -> control.layers().endHold(volume, snapshot));
-              yield new CommandReply.Done();
-            }
-            case Command.UseDenseExtents _ -> {
-              lock(controlLock, () -> control.layers().useDenseExtents(at.index()));
-              yield new CommandReply.Done();
-            }
-            case Command.Compare(long id) -> {
-              comparisons.take(id, at.index());
-              yield new CommandReply.Done();
-            }
-            case Barrier _ -> new CommandReply.Done();
-          };
+      CommandReply reply = applyCommand(at, bytes);
+      if (reply instanceof CommandReply.DamagedPayload) {
+        reply = applyLogged(at, logged.get());
+      }
       position = at;
       return reply;
     } finally {
       applying.unlock();
     }
+  }
+
+  private CommandReply applyCommand(LogPosition at, ByteBuffer bytes) {
+    return switch (decode(at, bytes)) {
+      case BlockChange change -> applyBlockChange(at, change);
+      case MdsCommand command -> applyMdsCommand(command);
+      case Command.Copy copy -> applyCopy(at, copy);
+      case Command.EndHold(VolumeId volume, long snapshot) -> {
+        lock(controlLock, () -> control.layers().endHold(volume, snapshot));
+        yield new CommandReply.Done();
+      }
+      case Command.UseDenseExtents _ -> {
+        lock(controlLock, () -> control.layers().useDenseExtents(at.index()));
+        yield new CommandReply.Done();
+      }
+      case Command.Compare(long id) -> {
+        comparisons.take(id, at.index());
+        yield new CommandReply.Done();
+      }
+      case Barrier _ -> new CommandReply.Done();
+    };
+  }
+
+  /** If only this replica's memory is damaged, the other replicas apply the entry (rule 17). */
+  private CommandReply applyLogged(LogPosition at, ByteBuffer logged) {
+    CommandReply reply = applyCommand(at, logged);
+    if (!(reply instanceof CommandReply.Done)) {
+      return reply;
+    }
+    LOG.warn(
+        "{}: entry {} was damaged in memory, and was read again from the log; check this machine's memory",
+        copyset,
+        at.index());
+    return new CommandReply.Reread(logged);
   }
 
   private Command decode(LogPosition at, ByteBuffer bytes) {

@@ -1,7 +1,6 @@
 package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.Command.BlockChange;
-import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.copyset.DamagedBlockException;
@@ -285,8 +284,7 @@ final class LeaderChanges {
     long now = shared.nanoTime().getAsLong();
     change.proposed(now);
     shared.metrics().took(Stage.QUEUE, now - change.arrivedNanos());
-    log.propose(
-        CommandCodec.encode(change.change()), term.number(), end -> ended(change, term, end));
+    Proposals.propose(log, change.change(), term.number(), end -> ended(change, term, end));
   }
 
   private void ended(PendingChange change, Term term, Proposal<CommandReply> end) {

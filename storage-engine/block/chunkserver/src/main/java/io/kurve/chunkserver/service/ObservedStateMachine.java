@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Measures a state machine: how long entries take, and what a returning replica catches up. */
 final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply> {
@@ -53,11 +54,16 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
 
   @Override
   public CommandReply apply(LogPosition at, ByteBuffer command) {
+    return apply(at, command, command::duplicate);
+  }
+
+  @Override
+  public CommandReply apply(LogPosition at, ByteBuffer command, Supplier<ByteBuffer> logged) {
     if (catchingUp && at.index() > ownIndex) {
       metrics.received(CatchUp.Kind.LOG, command.remaining());
     }
     long begin = nanoTime.getAsLong();
-    CommandReply reply = machine.apply(at, command.duplicate());
+    CommandReply reply = machine.apply(at, command.duplicate(), logged);
     long end = nanoTime.getAsLong();
     metrics.took(Stage.APPLY, end - begin);
     if (slowLog.isSlow(end - begin)) {

@@ -32,7 +32,7 @@ final class Replies {
 
   static DataReply of(CommandReply reply) {
     return switch (reply) {
-      case CommandReply.Done done -> new DataReply.Done();
+      case CommandReply.Done _, CommandReply.Reread _ -> new DataReply.Done();
       case CommandReply.Fenced fenced -> failed(ErrorCode.FENCED, fenced.why());
       case CommandReply.AlreadyAnswered late ->
           failed(ErrorCode.REFUSED, "a late duplicate of a request that was answered");

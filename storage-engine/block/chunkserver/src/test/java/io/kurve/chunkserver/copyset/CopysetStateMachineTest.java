@@ -211,6 +211,24 @@ class CopysetStateMachineTest {
   }
 
   @Test
+  void rule17APayloadThatIsDamagedInMemoryIsReadAgainFromTheLog() throws IOException {
+    grant(1, 10);
+    write(10, 1, 101, 1);
+    Command.Write write = Samples.write(Samples.origin(10, 2), Samples.chunk(101), 0, 1, 2);
+    ByteBuffer inMemory = CommandCodec.encode(write);
+    inMemory.put(inMemory.capacity() - 5, (byte) 99);
+    replica.log.add(CommandCodec.encode(write));
+
+    assertThat(
+            replica.machine.apply(
+                new LogPosition(1, replica.log.size()), inMemory, replica.log::getLast))
+        .isInstanceOf(CommandReply.Reread.class);
+
+    assertThat(replica.read(101, 0, 1)).isEqualTo(Samples.filled(1, 2).array());
+    assertThat(replica.machine.verdict(write)).contains(new Done());
+  }
+
+  @Test
   void anEntryThatIsNoCommandHalts() {
     replica.log.add(ByteBuffer.wrap(new byte[100]));
     assertThatThrownBy(() -> replica.applyEntry(1)).isInstanceOf(HaltingFaultHandler.Halted.class);

@@ -58,6 +58,24 @@ class DataServiceTest {
   }
 
   @Test
+  void rule17ALeaderWithDamagedMemoryAnswersOnlyWhenItsFollowersHaveTheWrite() {
+    ServiceWorld follower = new ServiceWorld();
+    world.log.damageNextInMemory();
+    Answer write = world.write(1, 101, 3, 7);
+
+    world.log.applyNext();
+    assertThat(write.pending()).isTrue();
+    world.log.applyAll();
+
+    assertThat(write.get()).isInstanceOf(DataReply.Done.class);
+    assertThat(((DataReply.Data) world.read(101, 3).get()).data()).isEqualTo(Samples.filled(1, 7));
+    follower.log.replicate(world.log);
+    follower.log.lead();
+    assertThat(((DataReply.Data) follower.read(101, 3).get()).data())
+        .isEqualTo(Samples.filled(1, 7));
+  }
+
+  @Test
   void rule18MessagesForAnotherClusterStoreOrGenerationAreRefused() {
     DataRequest.Write write = ServiceWorld.write(0, 1, Optional.empty());
     StoreId store = ServiceWorld.SELF.store();

@@ -119,7 +119,7 @@ final class StateMachineCaller<R> extends StateMachineAdapter {
         return;
       }
       advance(at.index() - 1);
-      reply = replica.stateMachine().apply(at, entries.getData().slice());
+      reply = replica.stateMachine().apply(at, entries.getData().slice(), () -> reread(at));
       applied = at.index();
     } finally {
       gate.unlock();
@@ -127,6 +127,11 @@ final class StateMachineCaller<R> extends StateMachineAdapter {
     if (proposal != null) {
       proposal.applied(at, reply);
     }
+  }
+
+  /** No checkpoint can have dropped the entry, because the entry is not applied yet. */
+  private ByteBuffer reread(LogPosition at) {
+    return replica.log().read(at.index()).orElseThrow().payload().slice();
   }
 
   private void applyNothing(LogPosition at) {

@@ -48,6 +48,7 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
   private boolean leaseHolds;
   private boolean unreadable;
   private boolean failed;
+  private boolean damagesNext;
   private long term;
   private long index;
   private long held;
@@ -107,6 +108,14 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
   /** From now on its status says that an error has stopped it. */
   public void fail() {
     failed = true;
+  }
+
+  /**
+   * The next command is damaged in this leader's memory after the write to its log, so followers
+   * get the damage too.
+   */
+  public void damageNextInMemory() {
+    damagesNext = true;
   }
 
   /** Commits and applies the oldest proposal. */
@@ -188,8 +197,13 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
     LogPosition at = new LogPosition(proposal.term, index);
     ByteBuffer bytes = ByteBuffer.allocate(proposal.command.remaining());
     bytes.put(proposal.command.duplicate()).flip();
+    if (damagesNext) {
+      damagesNext = false;
+      bytes.put(bytes.limit() - 1, (byte) ~bytes.get(bytes.limit() - 1));
+    }
     applied.add(new Applied(at, bytes.asReadOnlyBuffer()));
-    return new Proposal.Applied<>(at, machine.apply(at, bytes.asReadOnlyBuffer()));
+    return new Proposal.Applied<>(
+        at, machine.apply(at, bytes.asReadOnlyBuffer(), proposal.command::asReadOnlyBuffer));
   }
 
   @Override
