@@ -63,7 +63,7 @@ public final class AbandonedRestores {
         use -> RestoreVolumeNames.isUnambiguous(name) && isIdle(use) && isStagedFor(name, use));
   }
 
-  /** Moves a standby to the recycle bin, and deletes its snapshots. */
+  /** Moves a standby to the recycle bin, with its snapshots. */
   public List<String> deleteStandby(String name) {
     String standby = RestoreVolumeNames.standby(name);
     return StandbyPoint.deleteStandbys(cluster.volumes(), cluster.snapshots(), standby::equals)

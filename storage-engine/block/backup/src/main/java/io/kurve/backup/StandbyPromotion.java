@@ -87,7 +87,7 @@ public final class StandbyPromotion {
     Optional<VolumeAdmin.VolumeUse> standby =
         StandbyVolume.active(all, standbyName)
             .or(() ->
-                StandbyVolume.inRecycleBin(cluster, all, standbyName)
+                StandbyVolume.beingRenamed(all, standbyName)
                     .map(deleted -> await(cluster.volumes().undelete(deleted.id(), standbyName)))
                     .map(StandbyPromotion::detached));
     Optional<VolumeAdmin.VolumeUse> named = StandbyVolume.active(all, name);
@@ -108,7 +108,10 @@ public final class StandbyPromotion {
             new KurveException(
                 ErrorCode.NOT_FOUND,
                 "there is no standby of " + name,
-                "give the name NEW of `kurve backup restore --standby`"));
+                StandbyVolume.isInRecycleBin(all, standbyName)
+                    ? "bring the deleted standby back with `kurve volume undelete %s`, and try again"
+                        .formatted(standbyName)
+                    : "give the name NEW of `kurve backup restore --standby`"));
   }
 
   private Instant commonInstant(Map<String, Volume> members, Optional<Instant> asOf) {

@@ -113,12 +113,10 @@ public final class StandbyRestorer {
               + " exists already, and a standby never changes a promoted volume",
           "choose another name, or delete the volume first");
     }
-    if (StandbyVolume.inRecycleBin(cluster, all, standbyName).isPresent()) {
+    if (StandbyVolume.beingRenamed(all, standbyName).isPresent()) {
       throw new KurveException(
           ErrorCode.IN_USE,
-          "standby volume "
-              + standbyName
-              + " is in the recycle bin, perhaps after an interrupted promotion",
+          "standby volume " + standbyName + " is in the recycle bin after an interrupted promotion",
           "repeat `kurve backup promote`, or start afresh after `kurve backup abandon %s --standby`"
               .formatted(request.name()));
     }

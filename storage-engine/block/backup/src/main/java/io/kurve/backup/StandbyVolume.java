@@ -12,9 +12,7 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
-import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.Geometry;
-import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -24,9 +22,6 @@ import java.util.stream.Stream;
 
 /** A standby volume, while this command is its only writer. Closing keeps the volume. */
 final class StandbyVolume implements AutoCloseable {
-
-  /** A standby may be the only copy, so an interrupted renaming must not let it expire. */
-  private static final Duration RENAMING_RETENTION = VolumePolicy.MAX_RETENTION;
 
   private final ClusterAccess cluster;
   private final Volume record;
@@ -55,13 +50,16 @@ final class StandbyVolume implements AutoCloseable {
     return named(all, name, Volume.State.ACTIVE).findFirst();
   }
 
-  /** A standby that an interrupted promotion, or a user, has left in the recycle bin. */
-  static Optional<Volume> inRecycleBin(
-      ClusterAccess cluster, List<VolumeAdmin.VolumeUse> all, String name) {
+  /** A standby that an interrupted promotion has left in the recycle bin. */
+  static Optional<Volume> beingRenamed(List<VolumeAdmin.VolumeUse> all, String name) {
     return named(all, name, Volume.State.DELETED)
+        .filter(StandbyPoint::isBeingRenamed)
         .map(VolumeAdmin.VolumeUse::volume)
-        .filter(volume -> !StandbyPoint.list(cluster.snapshots(), volume.id()).isEmpty())
         .findFirst();
+  }
+
+  static boolean isInRecycleBin(List<VolumeAdmin.VolumeUse> all, String name) {
+    return named(all, name, Volume.State.DELETED).findAny().isPresent();
   }
 
   private static Stream<VolumeAdmin.VolumeUse> named(
@@ -216,7 +214,7 @@ final class StandbyVolume implements AutoCloseable {
 
   Volume rename(String name) {
     requireOnlyWriter();
-    return holder.keepAs(name, RENAMING_RETENTION);
+    return holder.keepAs(name, StandbyPoint.RENAMING_RETENTION);
   }
 
   @Override

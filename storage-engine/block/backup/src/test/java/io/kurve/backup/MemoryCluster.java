@@ -56,6 +56,7 @@ final class MemoryCluster implements ClusterAccess {
   private final Map<VolumeId, MemoryVolume> volumes = new TreeMap<>();
   private final Map<SnapshotId, Taken> snapshots = new TreeMap<>();
   private final Map<VolumeId, Set<SnapshotId>> ancestors = new HashMap<>();
+  private final Map<VolumeId, VolumeAdmin.InBin> bin = new HashMap<>();
   private final Set<SnapshotId> deleted = ConcurrentHashMap.newKeySet();
   private final SnapshotCalls snapshotCalls = new SnapshotCalls();
   private final VolumeCalls volumeCalls = new VolumeCalls();
@@ -218,7 +219,8 @@ final class MemoryCluster implements ClusterAccess {
     public CompletionStage<List<Snapshot>> listSnapshots(Optional<VolumeId> volume) {
       return call(
           "listSnapshots",
-          () -> existing().filter(one -> one.volume().equals(volume.orElseThrow())).toList());
+          () ->
+              existing().filter(one -> one.volume().equals(volume.orElse(one.volume()))).toList());
     }
 
     @Override
@@ -358,7 +360,10 @@ final class MemoryCluster implements ClusterAccess {
               volumes.values().stream()
                   .map(volume ->
                       new VolumeUse(
-                          volume.record, attachments(volume), Optional.empty(), Optional.empty()))
+                          volume.record,
+                          attachments(volume),
+                          Optional.empty(),
+                          Optional.ofNullable(bin.get(volume.record.id()))))
                   .toList());
     }
 
@@ -384,6 +389,8 @@ final class MemoryCluster implements ClusterAccess {
             refuseIf(volume.attached, ErrorCode.IN_USE);
             readBytes.addAndGet(volume.readBytes.get());
             volume.record = VolumeFixture.from(volume.record).state(Volume.State.DELETED).build();
+            bin.put(
+                id, new InBin(Instant.EPOCH, retention.orElse(VolumePolicy.STANDARD.retention())));
             if (retention.filter(Duration::isZero).isPresent()) {
               volumes.remove(id);
             }
@@ -397,6 +404,7 @@ final class MemoryCluster implements ClusterAccess {
           () -> {
             refuseIf(active(name).isPresent(), ErrorCode.ALREADY_EXISTS);
             MemoryVolume volume = byId(id);
+            bin.remove(id);
             volume.record =
                 VolumeFixture.from(volume.record).name(name).state(Volume.State.ACTIVE).build();
             return volume.record;

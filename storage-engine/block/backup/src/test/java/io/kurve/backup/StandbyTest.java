@@ -298,6 +298,42 @@ final class StandbyTest {
   }
 
   @Test
+  void r14AnAbandonedStandbyIsPromotedAfterAnUndeleteEvenIfItWasHalfApplied() {
+    follow("a", 0, MIB);
+    Volume abandoned = standby().record;
+    standby().set(MIB, 999);
+    abandon();
+    Rig.assertFails(ErrorCode.NOT_FOUND, "no standby", () -> promote("new"));
+
+    var _ = await(site.volumes().undelete(abandoned.id(), abandoned.name()));
+    promote("new");
+
+    assertThat(site.active("new").orElseThrow().blocks).isEqualTo(rig.cluster.content("a"));
+  }
+
+  @Test
+  void r14ANewStandbyStartsBesideAnAbandonedOneAlsoAfterAnInterruptedPromotion() {
+    follow("a", 0, MIB);
+    Volume abandoned = standby().record;
+    await(site.volumes().delete(abandoned.id(), Optional.of(StandbyPoint.RENAMING_RETENTION)));
+    Rig.assertFails(ErrorCode.IN_USE, "interrupted promotion", () -> apply("a"));
+    abandon();
+
+    follow("b", MIB);
+    promote("new");
+    promote("new");
+
+    assertThat(site.active("new").orElseThrow().blocks).isEqualTo(rig.cluster.content("b"));
+    assertThat(StandbyPoint.list(site.snapshots(), abandoned.id())).hasSize(1);
+  }
+
+  private void abandon() {
+    String name = RestoreVolumeNames.standby("new");
+    assertThat(StandbyPoint.deleteStandbys(site.volumes(), site.snapshots(), name::equals))
+        .isTrue();
+  }
+
+  @Test
   void aPromotionWithoutACommonInstantOrWithAWrongNameChangesNothing() {
     follow("a", 0);
     apply(rig.bucket, Rig.exactly(rig.backUp("b", 0)), "wal");

@@ -2,14 +2,19 @@ package io.kurve.mds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.RestoreVolumeNames;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class RestoreExpiryTest {
@@ -55,6 +60,36 @@ class RestoreExpiryTest {
 
     assertThat(binnedOnDay(6)).isEmpty();
     assertThat(binnedOnDay(8)).containsExactly(PARTIAL, STAGED);
+  }
+
+  @Test
+  void r14AnUndeletedVolumeGetsAnotherWeek() {
+    createByRestore(PARTIAL);
+    VolumeId id = cluster.await(volumes().info(PARTIAL)).volume().id();
+    assertThat(binnedOnDay(8)).containsExactly(PARTIAL);
+
+    cluster.await(volumes().undelete(id, PARTIAL));
+
+    assertThat(binnedOnDay(14)).isEmpty();
+    assertThat(binnedOnDay(16)).containsExactly(PARTIAL);
+  }
+
+  @Test
+  void r14AStandbyKeepsItsPointsInTheRecycleBinAndLosesThemWithItsVolume() {
+    SnapshotUser user = new SnapshotUser(cluster);
+    Volume standby = user.volume(RestoreVolumeNames.standby("db"), 16 * TestCluster.MIB, "a", 0);
+    String name = StandbyPoint.name(Instant.EPOCH, "abcdef", "0001", "0".repeat(32));
+    Snapshot point = user.snapshot(standby, name);
+    user.snapshot(user.volume("other", 16 * TestCluster.MIB, "b", 0), name);
+    user.snapshot(standby, "mine");
+    user.destroy(cluster.await(volumes().info("other")).volume());
+
+    cluster.await(volumes().delete(standby.id(), Optional.of(Duration.ofMinutes(1))));
+    cluster.run(Duration.ofSeconds(30));
+    assertThat(user.read(point, 0)).containsExactly("a");
+
+    cluster.run(Duration.ofSeconds(40));
+    assertThat(user.snapshotNames()).containsExactly("other@" + name, standby.name() + "@mine");
   }
 
   @Test

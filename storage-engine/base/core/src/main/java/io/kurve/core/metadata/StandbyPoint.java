@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -33,6 +34,12 @@ public record StandbyPoint(
   /** Begins the name of a standby volume. The name after its promotion and a hash follow. */
   public static final String VOLUME_PREFIX = "standby-";
 
+  /** A standby may be the only copy, so an interrupted renaming must not let it expire. */
+  public static final Duration RENAMING_RETENTION = VolumePolicy.MAX_RETENTION;
+
+  /** Only the time that is left tells an abandoned standby from one that is being renamed. */
+  private static final Duration MAX_ABANDONED_TIME = RENAMING_RETENTION.dividedBy(2);
+
   private static final String COMPARISON = "comparison-";
   private static final String PROMOTION = "promotion-";
   private static final DateTimeFormatter TIME =
@@ -54,47 +61,81 @@ public record StandbyPoint(
         .toList();
   }
 
+  /** Whether an interrupted promotion has left the standby in the recycle bin. */
+  public static boolean isBeingRenamed(VolumeAdmin.VolumeUse standby) {
+    return standby.bin().filter(bin -> bin.left().compareTo(MAX_ABANDONED_TIME) > 0).isPresent();
+  }
+
   /**
-   * Moves standbys to the recycle bin, and deletes their points, also those of a purged volume.
+   * Moves standbys to the recycle bin. Their points stay, because a promotion needs them after an
+   * undelete. The MDS deletes the points when it destroys the volume (rule R14).
    *
    * @return whether there was anything to delete
    */
   public static boolean deleteStandbys(
       VolumeAdmin volumes, Snapshots snapshots, Predicate<String> volumeName) {
-    List<Snapshot> points =
-        Stages.await(snapshots.listSnapshots(Optional.empty())).stream()
-            .filter(one ->
-                volumeName.test(one.volumeName()) && (of(one).isPresent() || isComparison(one)))
-            .toList();
-    boolean found = !points.isEmpty();
+    boolean found = false;
     for (VolumeAdmin.VolumeUse use : Stages.await(volumes.list())) {
-      Volume volume = use.volume();
-      if (!volumeName.test(volume.name())) {
-        continue;
-      }
-      boolean wasBeingRenamed =
-          volume.state() == Volume.State.DELETED
-              && points.stream().anyMatch(point -> point.volume().equals(volume.id()));
-      if (wasBeingRenamed) {
-        // An interrupted promotion has given the volume a retention of years.
-        var _ = Stages.await(volumes.undelete(volume.id(), volume.name()));
-      }
-      if (wasBeingRenamed || volume.state() == Volume.State.ACTIVE) {
-        use.attachments().forEach(attachment -> Stages.await(volumes.fence(attachment.id())));
-        if (Stages.await(volumes.list()).stream()
-            .map(VolumeAdmin.VolumeUse::volume)
-            .anyMatch(now -> now.id().equals(volume.id()) && !now.name().equals(volume.name()))) {
-          throw new KurveException(
-              ErrorCode.IN_USE,
-              "standby " + volume.name() + " has just been promoted, and is not deleted",
-              "see `kurve volume list`");
-        }
-        Stages.await(volumes.delete(volume.id(), Optional.empty()));
+      if (volumeName.test(use.volume().name())
+          && (use.volume().state() == Volume.State.ACTIVE || isBeingRenamed(use))) {
+        moveToRecycleBin(volumes, use);
         found = true;
       }
     }
-    points.forEach(point -> Stages.await(snapshots.deleteSnapshot(point.id())));
-    return found;
+    return deleteOrphans(volumes, snapshots, volumeName) || found;
+  }
+
+  private static void moveToRecycleBin(VolumeAdmin volumes, VolumeAdmin.VolumeUse use) {
+    Volume volume = use.volume();
+    if (isBeingRenamed(use)) {
+      var _ = Stages.await(volumes.undelete(volume.id(), volume.name()));
+    }
+    use.attachments().forEach(attachment -> Stages.await(volumes.fence(attachment.id())));
+    if (Stages.await(volumes.list()).stream()
+        .map(VolumeAdmin.VolumeUse::volume)
+        .anyMatch(now -> now.id().equals(volume.id()) && !now.name().equals(volume.name()))) {
+      throw new KurveException(
+          ErrorCode.IN_USE,
+          "standby " + volume.name() + " has just been promoted, and is not deleted",
+          "see `kurve volume list`");
+    }
+    boolean looksLikeRenaming =
+        Stages.await(volumes.policy()).retention().compareTo(MAX_ABANDONED_TIME) > 0;
+    Stages.await(
+        volumes.delete(
+            volume.id(), looksLikeRenaming ? Optional.of(MAX_ABANDONED_TIME) : Optional.empty()));
+  }
+
+  /** An MDS before 0.7.0 keeps the points of a destroyed standby. */
+  private static boolean deleteOrphans(
+      VolumeAdmin volumes, Snapshots snapshots, Predicate<String> volumeName) {
+    List<Snapshot> points =
+        Stages.await(snapshots.listSnapshots(Optional.empty())).stream()
+            .filter(one ->
+                volumeName.test(one.volumeName()) && isOfStandby(one.volumeName(), one.name()))
+            .toList();
+    List<Volume> alive =
+        Stages.await(volumes.list()).stream()
+            .map(VolumeAdmin.VolumeUse::volume)
+            .filter(volume -> volume.state() != Volume.State.DELETING)
+            .toList();
+    // A rollback may have changed the id between the two lists, but not the name.
+    List<Snapshot> orphans =
+        points.stream()
+            .filter(point ->
+                alive.stream()
+                    .noneMatch(volume ->
+                        volume.id().equals(point.volume())
+                            || volume.name().equals(point.volumeName())))
+            .toList();
+    orphans.forEach(point -> Stages.await(snapshots.deleteSnapshot(point.id())));
+    return !orphans.isEmpty();
+  }
+
+  /** Whether a standby has taken this snapshot for its own use. */
+  public static boolean isOfStandby(String volumeName, String snapshotName) {
+    return RestoreVolumeNames.isStandby(volumeName)
+        && (NAME.matcher(snapshotName).matches() || isComparison(snapshotName));
   }
 
   /** The name of the temporary snapshot by which a command finds the writes since a point. */
@@ -108,7 +149,11 @@ public record StandbyPoint(
   }
 
   public static boolean isComparison(Snapshot snapshot) {
-    return snapshot.name().matches("(" + COMPARISON + "|" + PROMOTION + ")\\d+");
+    return isComparison(snapshot.name());
+  }
+
+  private static boolean isComparison(String snapshotName) {
+    return snapshotName.matches("(" + COMPARISON + "|" + PROMOTION + ")\\d+");
   }
 
   /** Nothing writes to the volume while such a snapshot exists, so it needs no reserve. */

@@ -6,6 +6,7 @@ import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.state.Change;
@@ -178,6 +179,13 @@ final class Catalog {
             new Change.Put(
                 snapshot.in(snapshotTable.hasDependants(snapshot) ? State.HIDDEN : State.DROPPING)))
         .toList();
+  }
+
+  /** The snapshots that only a destroyed standby needed (rule R14). */
+  Stream<SnapshotRecord> ofDestroyedStandbys() {
+    return listed()
+        .filter(one -> owner(one).state() == Volume.State.DELETING)
+        .filter(one -> StandbyPoint.isOfStandby(owner(one).name(), one.name()));
   }
 
   VolumeRecord owner(SnapshotRecord snapshot) {

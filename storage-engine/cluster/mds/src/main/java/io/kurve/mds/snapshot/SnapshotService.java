@@ -34,6 +34,9 @@ import java.util.stream.Collectors;
 public final class SnapshotService implements Snapshots {
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
 
+  /** Below the number of writes that a transaction takes. */
+  private static final int MAX_DELETIONS_AT_ONCE = 100;
+
   private final LeaderContext context;
   private final SnapshotTable snapshotTable;
   private final Purge purge;
@@ -223,6 +226,7 @@ public final class SnapshotService implements Snapshots {
     }
     return turns
         .discardAbandoned()
+        .thenCompose(_ -> context.gate().write(this::decideDeleteStandbyPoints))
         .thenCompose(_ -> context.gate().write(flattens::decideStartDue))
         .thenRun(() -> {
           drops.resume();
@@ -230,5 +234,15 @@ public final class SnapshotService implements Snapshots {
           flattens.resume();
           readers.expire();
         });
+  }
+
+  private Decision<Boolean> decideDeleteStandbyPoints() {
+    return new Decision<>(
+        catalog
+            .ofDestroyedStandbys()
+            .limit(MAX_DELETIONS_AT_ONCE)
+            .flatMap(point -> catalog.deleting(point.id()).stream())
+            .toList(),
+        () -> true);
   }
 }

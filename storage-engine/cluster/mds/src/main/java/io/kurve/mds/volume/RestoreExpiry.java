@@ -80,8 +80,13 @@ public final class RestoreExpiry {
             .filter(this::isUnfinished)
             .map(volumes::use)
             .toList();
-    lastOpen.keySet().retainAll(unfinished.stream().map(use -> use.volume().id()).toList());
+    lastOpen.keySet().retainAll(table.volumes().keySet());
     Instant now = context.now();
+    // An undeleted volume gets another week, or it would return to the recycle bin at once.
+    table.volumes().values().stream()
+        .map(Versioned::record)
+        .filter(volume -> volume.binned().isPresent())
+        .forEach(volume -> lastOpen.put(volume.id(), now));
     List<VolumeUse> open = unfinished.stream().filter(RestoreExpiry::isOpen).toList();
     open.forEach(use -> lastOpen.put(use.volume().id(), now));
     // The running restore of a file system has a detached volume too.
@@ -120,7 +125,8 @@ public final class RestoreExpiry {
     LOG.info("deleting volume {}, because its restore was abandoned a week ago", volume.name());
     return allOf(use.attachments().stream().map(Attachment::id).map(volumes::fence))
         // A repeated command may have completed the restore during the fence.
-        .thenCompose(_ -> volumes.deleteIf(volume.id(), this::isUnfinished));
+        .thenCompose(_ -> volumes.deleteIf(volume.id(), this::isUnfinished))
+        .thenRun(() -> lastOpen.put(volume.id(), context.now()));
   }
 
   private static CompletionStage<Void> allOf(Stream<CompletionStage<Void>> stages) {

@@ -30,7 +30,8 @@ final class BackupAbandonCommand implements Callable<Integer> {
 
   @Option(
       names = "--standby",
-      description = "also move the standby of NEW to the recycle bin, and delete its snapshots")
+      description =
+          "also move the standby of NEW to the recycle bin; its snapshots go when it is purged")
   boolean standby;
 
   @Option(

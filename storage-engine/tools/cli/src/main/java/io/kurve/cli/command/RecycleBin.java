@@ -6,6 +6,7 @@ import io.kurve.cli.output.Console;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.RestoreVolumeNames;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
@@ -104,7 +105,8 @@ final class RecycleBin {
 
   private static Optional<String> remaining(String volume, Optional<Integer> snapshots) {
     return snapshots
-        .filter(count -> count > 0)
+        // A standby's snapshots go with its volume.
+        .filter(count -> count > 0 && !RestoreVolumeNames.isStandby(volume))
         .map(count ->
             "; %s: see `kurve snapshot list %s`"
                 .formatted(
@@ -117,6 +119,11 @@ final class RecycleBin {
 
   void undelete(String name, @Nullable Long id, String newName, OutputOption output) {
     Volume volume = call(volumes.undelete(find(name, id), newName));
+    if (RestoreVolumeNames.isStandby(name) && !newName.equals(name)) {
+      console.progress(
+          "volume %1$s was a standby, and may hold a half-applied backup: before you use it, roll it back to its newest snapshot from `kurve snapshot list %1$s`"
+              .formatted(newName));
+    }
     console.result(
         output.json(),
         details.view(volume, List.of()),
