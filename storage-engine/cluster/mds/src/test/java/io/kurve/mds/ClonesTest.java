@@ -192,8 +192,9 @@ class ClonesTest {
     assertThat(user.snapshotNames()).containsExactly("db@s");
     assertThat(user.read(snapshot, 0)).containsExactly("x");
     assertThat(room())
-        .as("the mapped segment still counts")
-        .isLessThanOrEqualTo(roomWhenEmpty - GIB);
+        .as("the snapshot's chunk still counts")
+        .isLessThan(roomWhenEmpty)
+        .isGreaterThan(roomWhenEmpty - GIB);
     user.delete(snapshot);
     user.awaitEmptyCluster();
     assertThat(room()).isEqualTo(roomWhenEmpty);

@@ -3,6 +3,7 @@ package io.kurve.mds.snapshot;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkId;
+import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
@@ -23,6 +24,7 @@ import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +33,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Creates one volume that shows a snapshot: a clone, a reader, or the result of a rollback.
@@ -85,6 +89,16 @@ final class CloneBuilder {
 
     /** Whether the copy of this segment of the origin needs free space. */
     boolean needsSpace(SegmentMap segment);
+
+    /** The places in such a copy whose reservations come from a volume that the clone replaces. */
+    default BitSet inherited(SegmentMap segment) {
+      return new BitSet();
+    }
+
+    /** How much less the pool's other volumes count once the clone is finished. */
+    default long freedBytes() {
+      return 0;
+    }
   }
 
   /** For a volume that is finished alone. */
@@ -177,7 +191,14 @@ final class CloneBuilder {
                       volume.id(), segment.index(), new ChunkId(firstChunk), segment.copysets()))));
       firstChunk += Geometry.CHUNKS_PER_SEGMENT;
     }
-    return new Decision<>(changes, () -> true);
+    return new Decision<>(
+        changes,
+        () -> {
+          // Counted twice, these chunks would take the space of the following segments.
+          next.forEach(segment ->
+              volumeTable.release(volume.id(), segment.index(), plan.inherited(segment)));
+          return true;
+        });
   }
 
   private void reserve(
@@ -189,11 +210,16 @@ final class CloneBuilder {
             plan.subject(),
             segments.stream()
                 .filter(plan::needsSpace)
-                .flatMap(segment ->
-                    segment.copysets().stream()
-                        .limit(Math.max(0, chunks - segment.index() * Geometry.CHUNKS_PER_SEGMENT)))
+                .flatMap(segment -> toReserve(segment, chunks, plan.inherited(segment)))
                 .toList(),
-            addedBytes);
+            addedBytes - plan.freedBytes());
+  }
+
+  private static Stream<CopysetId> toReserve(SegmentMap segment, long endChunk, BitSet inherited) {
+    long chunks = endChunk - segment.index() * Geometry.CHUNKS_PER_SEGMENT;
+    return IntStream.range(0, Math.clamp(chunks, 0, segment.copysets().size()))
+        .filter(place -> !inherited.get(place))
+        .mapToObj(segment.copysets()::get);
   }
 
   private Decision<Volume> decideFinish(Plan plan, CloneRecord clone) {

@@ -7,6 +7,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.space.UnusedChunks;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.ProvisionRecord;
@@ -16,6 +17,7 @@ import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +25,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Rolls a volume back by replacing it with a clone of the snapshot. One transaction gives the clone
  * the volume's name, provision record and ids, and deletes the replaced volume. That volume stays,
- * hidden, for as long as it has snapshots.
+ * hidden, for as long as it has snapshots. It passes the reservations of its unused chunks on.
  */
 final class Rollbacks {
   private final LeaderContext context;
@@ -34,9 +36,15 @@ final class Rollbacks {
   private final Turns turns;
   private final CloneBuilder builder;
   private final Volumes volumes;
+  private final UnusedChunks unusedChunks;
 
   Rollbacks(
-      LeaderContext context, Catalog catalog, Turns turns, CloneBuilder builder, Volumes volumes) {
+      LeaderContext context,
+      Catalog catalog,
+      Turns turns,
+      CloneBuilder builder,
+      Volumes volumes,
+      UnusedChunks unusedChunks) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.snapshotTable = context.table(SnapshotTable.class);
@@ -45,6 +53,7 @@ final class Rollbacks {
     this.turns = turns;
     this.builder = builder;
     this.volumes = volumes;
+    this.unusedChunks = unusedChunks;
   }
 
   CompletionStage<Volume> rollBack(String requestId, SnapshotId snapshot) {
@@ -63,16 +72,38 @@ final class Rollbacks {
                     snapshotTable.rollbacks(volume).requestIds().contains(requestId)
                         ? CompletableFuture.completedStage(
                             volumeTable.describe(catalog.userVolume(volume)))
-                        : builder.build(new RollbackPlan(requestId, snapshot))));
+                        : replace(snapshotTable.currentId(volume), requestId, snapshot)));
+  }
+
+  private CompletionStage<Volume> replace(VolumeId old, String requestId, SnapshotId snapshot) {
+    long attachments = attachmentTable.attachments(old).revision();
+    CompletionStage<UnusedChunks.Found> survey =
+        snapshotTable.hasSnapshots(old)
+            ? unusedChunks.survey(old)
+            : CompletableFuture.completedStage(UnusedChunks.Found.NOTHING);
+    return survey.thenCompose(found ->
+        builder
+            .build(new RollbackPlan(requestId, snapshot, found, attachments))
+            .thenApply(volume -> {
+              unusedChunks.release(old, found);
+              return volume;
+            }));
   }
 
   private final class RollbackPlan implements CloneBuilder.Plan {
     private final String requestId;
     private final SnapshotId snapshot;
+    private final UnusedChunks.Found found;
 
-    RollbackPlan(String requestId, SnapshotId snapshot) {
+    /** The revision of the volume's attachments before the survey. */
+    private final long attachments;
+
+    RollbackPlan(
+        String requestId, SnapshotId snapshot, UnusedChunks.Found found, long attachments) {
       this.requestId = requestId;
       this.snapshot = snapshot;
+      this.found = found;
+      this.attachments = attachments;
     }
 
     @Override
@@ -89,25 +120,44 @@ final class Rollbacks {
     @Override
     public VolumeRecord begin(VolumeId id, SnapshotRecord origin) {
       VolumeRecord old = detachedVolume(origin);
-      if (snapshotTable.hasSnapshots(old.id())) {
-        // The replaced volume goes on counting with what it has mapped.
-        long keptBytes = volumeTable.describe(old).mappedBytes();
-        volumes
-            .space(old.pool())
-            .refuseTooMuch(old.name(), old.sizeBytes(), old.sizeBytes() - keptBytes);
-      }
+      volumes.space(old.pool()).refuseRollback(old, keptBytes(old));
       return VolumeRecord.unfinishedClone(
           id, origin.content(), old.sizeBytes(), old.shared(), old.pool(), old.created());
     }
 
-    /** A replaced volume without snapshots is purged at once, and passes its reservations on. */
+    private long keptBytes(VolumeRecord old) {
+      return snapshotTable.hasSnapshots(old.id())
+          ? volumeTable.describe(old).mappedBytes() - found.bytes()
+          : 0;
+    }
+
+    @Override
+    public long freedBytes() {
+      return snapshotTable
+          .snapshot(snapshot)
+          .map(catalog::owner)
+          .map(old -> volumes.space(old.pool()).freedByRollback(old, keptBytes(old)))
+          .orElse(0L);
+    }
+
     @Override
     public boolean needsSpace(SegmentMap segment) {
+      return true;
+    }
+
+    /** A replaced volume without snapshots is purged at once, and passes all reservations on. */
+    @Override
+    public BitSet inherited(SegmentMap segment) {
       VolumeId old = snapshotTable.currentId(segment.volume());
       SegmentRecord freed = volumeTable.segmentsOf(old).get(segment.index());
-      return snapshotTable.hasSnapshots(old)
-          || freed == null
-          || !freed.map().copysets().equals(segment.copysets());
+      BitSet places = new BitSet();
+      if (freed != null && freed.map().copysets().equals(segment.copysets())) {
+        places.set(0, segment.copysets().size());
+      }
+      if (snapshotTable.hasSnapshots(old)) {
+        places.and(found.unused().getOrDefault(segment.index(), new BitSet()));
+      }
+      return places;
     }
 
     @Override
@@ -149,6 +199,13 @@ final class Rollbacks {
                 + "`");
       }
       volumes.refuseAttached(volume);
+      if (!found.unused().isEmpty()
+          && attachmentTable.attachments(volume.id()).revision() != attachments) {
+        throw new KurveException(
+            ErrorCode.UNAVAILABLE,
+            "volume " + volume.name() + " was attached during its rollback",
+            "roll back again");
+      }
       return volume;
     }
   }

@@ -11,6 +11,7 @@ import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.RepeatedTask;
 import io.kurve.mds.space.SnapshotAdmission;
+import io.kurve.mds.space.UnusedChunks;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.Grants;
@@ -48,6 +49,7 @@ public final class SnapshotService implements Snapshots {
   private final Clones clones;
   private final SyncedCuts syncedCuts;
   private final Readers readers;
+  private final UnusedChunks unusedChunks;
   private final Rollbacks rollbacks;
   private final Flattens flattens;
   private final Diffs diffs;
@@ -88,7 +90,9 @@ public final class SnapshotService implements Snapshots {
         new CloneBuilder(context, catalog, calls, services.grants(), services.spaces());
     this.clones = new Clones(context, catalog, turns, cuts, builder, services.volumes());
     this.readers = new Readers(context, catalog, turns, builder, services.volumes());
-    this.rollbacks = new Rollbacks(context, catalog, turns, builder, services.volumes());
+    this.unusedChunks = new UnusedChunks(context, detector, metadataIsCurrent);
+    this.rollbacks =
+        new Rollbacks(context, catalog, turns, builder, services.volumes(), unusedChunks);
     this.flattens = new Flattens(context, catalog, calls);
     this.diffs = new Diffs(context, catalog, calls);
     this.syncedCuts = new SyncedCuts(context, catalog, cuts, services.syncs());
@@ -214,6 +218,7 @@ public final class SnapshotService implements Snapshots {
   /** Starts the background work. Called whenever the image has been read. */
   public void resume() {
     task.start();
+    unusedChunks.resume();
   }
 
   private <T> CompletionStage<T> sweepAfter(CompletionStage<T> operation) {

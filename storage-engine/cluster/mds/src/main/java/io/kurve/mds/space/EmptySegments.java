@@ -1,7 +1,5 @@
 package io.kurve.mds.space;
 
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterFormat;
@@ -13,7 +11,6 @@ import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.topology.FailureDetector;
-import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.LostData;
 import io.kurve.mds.volume.SegmentRecord;
@@ -69,9 +66,8 @@ public final class EmptySegments {
   private final AttachmentTable attachmentTable;
   private final ClusterTable clusterTable;
   private final SnapshotTable snapshotTable;
-  private final TopologyTable topologyTable;
   private final VolumeTable volumeTable;
-  private final FailureDetector detector;
+  private final ChunkLists chunkLists;
   private final BooleanSupplier metadataIsCurrent;
   private final Map<VolumeId, Check> lastChecks = new TreeMap<>();
   private boolean started;
@@ -88,9 +84,8 @@ public final class EmptySegments {
     this.attachmentTable = context.table(AttachmentTable.class);
     this.clusterTable = context.table(ClusterTable.class);
     this.snapshotTable = context.table(SnapshotTable.class);
-    this.topologyTable = context.table(TopologyTable.class);
     this.volumeTable = context.table(VolumeTable.class);
-    this.detector = detector;
+    this.chunkLists = new ChunkLists(context, detector);
     this.metadataIsCurrent = metadataIsCurrent;
   }
 
@@ -193,7 +188,9 @@ public final class EmptySegments {
       return CompletableFuture.completedStage(candidates);
     }
     asked.add(next.get());
-    return chunksIn(next.get(), volume)
+    // A dead copyset must fail the check: its segments would read as zeros once unmapped.
+    return chunkLists
+        .of(next.get(), volume)
         .thenCompose(ids -> {
           TreeSet<Long> chunks = new TreeSet<>(ids);
           return findEmpty(
@@ -206,21 +203,6 @@ public final class EmptySegments {
   private static boolean hasNone(SegmentMap segment, TreeSet<Long> chunks) {
     long first = segment.firstChunk().value();
     return chunks.subSet(first, first + Geometry.CHUNKS_PER_SEGMENT).isEmpty();
-  }
-
-  private CompletionStage<List<Long>> chunksIn(CopysetId id, VolumeId volume) {
-    // A dead copyset must fail the check: its segments would read as zeros once unmapped.
-    return Optional.ofNullable(topologyTable.copysets().get(id))
-        .flatMap(copyset ->
-            detector
-                .leaderLately(copyset)
-                .map(leader ->
-                    context.soon(
-                        context.ports().commands().chunksOf(leader, copyset.copyset(), volume))))
-        .orElseGet(() ->
-            CompletableFuture.failedStage(
-                new KurveException(
-                    ErrorCode.UNAVAILABLE, id + " has no leader", "see `kurve cluster status`")));
   }
 
   private CompletionStage<Void> unmap(Check check, List<SegmentRecord> empty) {

@@ -7,15 +7,18 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.unit.Geometry;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
  * The segments of one volume. Their chunks are counted in the {@link CopysetTally}: all as mapped,
- * and those before the volume's end as reserved.
+ * and those before the volume's end as reserved, unless they are released.
  */
 final class VolumeSegments {
   private final VolumeId volume;
@@ -25,6 +28,10 @@ final class VolumeSegments {
   /** The copysets that segments name, unless a segment was removed since they were collected. */
   private final BitSet named = new BitSet();
 
+  /** The places of the released chunks, by segment. */
+  private final Map<Long, BitSet> released = new HashMap<>();
+
+  private long releasedChunks;
   private boolean namedIsStale;
   private long endChunk;
   private long reservedChunks;
@@ -45,6 +52,7 @@ final class VolumeSegments {
   }
 
   void remove(long index) {
+    reserveAgain(index);
     PackedSegment removed = segments.remove(index);
     if (removed != null) {
       count(index, removed.numbers(), -1);
@@ -52,8 +60,42 @@ final class VolumeSegments {
     }
   }
 
+  /** Adds to the segment's released chunks. */
+  void release(long index, BitSet places) {
+    BitSet added = places.get(0, chunksBefore(endChunk, index));
+    added.andNot(released.getOrDefault(index, new BitSet()));
+    if (segments.containsKey(index) && !added.isEmpty()) {
+      countReleased(index, added, 1);
+      released.computeIfAbsent(index, _ -> new BitSet()).or(added);
+    }
+  }
+
+  void reserveAgain() {
+    List.copyOf(released.keySet()).forEach(this::reserveAgain);
+  }
+
+  private void reserveAgain(long index) {
+    BitSet places = released.remove(index);
+    if (places != null) {
+      countReleased(index, places, -1);
+    }
+  }
+
+  private void countReleased(long index, BitSet places, int sign) {
+    int[] numbers = Objects.requireNonNull(segments.get(index)).numbers();
+    places.stream().forEach(place -> tally.addReserved(numbers[place], -sign));
+    releasedChunks += (long) sign * places.cardinality();
+  }
+
+  long releasedChunks() {
+    return releasedChunks;
+  }
+
   /** Visits only the segments between the old and the new end. */
   void moveEnd(long newEndChunk) {
+    if (newEndChunk != endChunk) {
+      reserveAgain();
+    }
     Map<Long, PackedSegment> between =
         segments.subMap(
             Math.min(endChunk, newEndChunk) / Geometry.CHUNKS_PER_SEGMENT,

@@ -13,6 +13,7 @@ import io.kurve.mds.state.Versioned;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -214,12 +215,18 @@ public final class VolumeSpace {
   }
 
   private long snapshotBytes() {
+    return snapshotBytes(_ -> true);
+  }
+
+  /** All extents, and the reserves of the chosen volumes. */
+  private long snapshotBytes(Predicate<VolumeRecord> chosen) {
     if (reservePercent().isPresent()) {
-      return extentBytes() + reserveBytes(List.of());
+      return extentBytes() + reserveBytes(volumes().filter(chosen), List.of());
     }
     SnapshotTable snapshots = image.table(SnapshotTable.class);
     long headroomChunks =
         volumes()
+            .filter(chosen)
             .filter(volume ->
                 volume.state() == Volume.State.ACTIVE && snapshots.hasSnapshots(volume.id()))
             .mapToLong(volume -> headroom(volume.sizeBytes() / Geometry.CHUNK_BYTES))
@@ -228,11 +235,11 @@ public final class VolumeSpace {
         + reserveBytes(volumes().filter(VolumeRecord::isFileSystemMetadata), List.of());
   }
 
-  /** A destroyed volume that stays for its snapshots can't map any more than it has. */
+  /** A destroyed volume that stays for its snapshots counts with the chunks that it holds. */
   private long retainedBytes() {
     return volumes()
         .filter(image.table(SnapshotTable.class)::retains)
-        .mapToLong(volume -> image.table(VolumeTable.class).describe(volume).mappedBytes())
+        .mapToLong(volume -> image.table(VolumeTable.class).reservedBytes(volume.id()))
         .sum();
   }
 
@@ -274,6 +281,38 @@ public final class VolumeSpace {
           ErrorCode.NO_SPACE,
           tooMuch(name, sizeBytes, others, capacity),
           cure(Math.min(capacity.bytes(), limit - others), beforeBytes));
+    }
+  }
+
+  /**
+   * How much less a volume counts once a rollback has replaced it.
+   *
+   * @param keptBytes what stays for the volume's snapshots
+   */
+  public long freedByRollback(VolumeRecord replaced, long keptBytes) {
+    long reserve = snapshotBytes() - snapshotBytes(other -> !other.id().equals(replaced.id()));
+    return replaced.sizeBytes() + reserve - keptBytes;
+  }
+
+  /**
+   * A rollback that takes no more than it frees is never refused.
+   *
+   * @param keptBytes as for {@link #freedByRollback}
+   * @throws KurveException NO_SPACE
+   */
+  public void refuseRollback(VolumeRecord replaced, long keptBytes) {
+    long added = replaced.sizeBytes() - freedByRollback(replaced, keptBytes);
+    long missing = committedBytes() + added - policy().limitBytes(capacityBytes());
+    if (added > 0 && missing > 0) {
+      throw new KurveException(
+          ErrorCode.NO_SPACE,
+          "volume %s can't be rolled back: %s lacks %s, because the volume's snapshots keep %s beside the new content"
+              .formatted(
+                  replaced.name(),
+                  pool.layout().title(),
+                  new ByteSize(missing).toExact(),
+                  new ByteSize(keptBytes).toExact()),
+          "delete volumes, purge deleted ones, or add disks" + purgeHint());
     }
   }
 

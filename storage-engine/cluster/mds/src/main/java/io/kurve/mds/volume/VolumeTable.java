@@ -109,6 +109,31 @@ public final class VolumeTable implements Table {
     if (r.state() == Volume.State.ACTIVE) {
       activeNames.put(r.name(), r.id());
     }
+    if (mayBeWritten(r)) {
+      segments(r.id()).ifPresent(VolumeSegments::reserveAgain);
+    }
+  }
+
+  private static boolean mayBeWritten(VolumeRecord volume) {
+    return volume.state() != Volume.State.DELETING && !volume.isUnfinishedClone();
+  }
+
+  /**
+   * Stops counting chunks of a volume that nobody can write. No record says so: the chunks count
+   * again when the image is read, or when the volume becomes writable (ADR 223).
+   *
+   * @param places within the segment
+   */
+  public void release(VolumeId volume, long segment, BitSet places) {
+    if (volume(volume).filter(record -> !mayBeWritten(record)).isPresent()) {
+      segments(volume).ifPresent(mapped -> mapped.release(segment, places));
+    }
+  }
+
+  /** The volume's mapped bytes, without the released chunks. */
+  long reservedBytes(VolumeId volume) {
+    return mappedBytes(volume)
+        - segments(volume).map(VolumeSegments::releasedChunks).orElse(0L) * Geometry.CHUNK_BYTES;
   }
 
   private Optional<VolumeSegments> segments(VolumeId volume) {
@@ -301,7 +326,7 @@ public final class VolumeTable implements Table {
     return volume -> segments(volume).filter(mapped -> mapped.reservesIn(numbers)).isPresent();
   }
 
-  /** The copyset's chunks that lie before their volume's end, whether written yet or not. */
+  /** The copyset's unreleased chunks before their volume's end, whether written yet or not. */
   public long reservedChunks(CopysetId copyset) {
     return tally.reserved(copyset);
   }
