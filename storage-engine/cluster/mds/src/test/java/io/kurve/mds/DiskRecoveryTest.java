@@ -1,5 +1,6 @@
 package io.kurve.mds;
 
+import java.util.Optional;
 import static io.kurve.mds.TestCluster.GIB;
 import static io.kurve.mds.TestCluster.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -179,6 +180,23 @@ final class DiskRecoveryTest {
     start(false);
 
     assertThat(recoveredVolumes().stream().sorted().toList()).isEqualTo(names);
+  }
+
+  @Test
+  void theStatusAsksForALookAtTheRecoveredRecycleBin() {
+    Volume deleted = cluster.create("deleted", 16 * MIB);
+    cluster.await(
+        cluster.mds.services().volumes().delete(deleted.id(), Optional.of(Duration.ofDays(1))));
+    cluster.awaitCurrentCopies();
+    loseStore();
+
+    start(false);
+
+    assertThat(reasonsLater())
+        .contains("CLOCK_JUMPED", "`kurve volume list --deleted`")
+        .doesNotContain("correct the clock");
+    cluster.await(cluster.mds.services().volumes().confirmClock());
+    assertThat(cluster.status().reasons()).isEmpty();
   }
 
   @Test

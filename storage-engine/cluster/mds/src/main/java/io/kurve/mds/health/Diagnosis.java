@@ -32,6 +32,7 @@ import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases.SilentHost;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.DiskSpace;
+import io.kurve.mds.volume.RetentionClockRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
@@ -118,13 +119,12 @@ final class Diagnosis {
             volume.toString(),
             "deleted " + name(volume) + " still takes space: " + progress,
             "bring the copysets' disks back"));
-    binHeld.ifPresent(jump ->
+    binHeld.ifPresent(cause ->
         add(
             ReasonCode.CLOCK_JUMPED,
             "recycle bin",
-            "deleted volumes are kept beyond their retention period: " + jump,
-            "correct the clock on the MDS's machine, then confirm it with `kurve cluster"
-                + " confirm-clock`"));
+            "deleted volumes are kept beyond their retention period: " + cause,
+            RetentionClockRecord.remedy(cause)));
     fileSystems.forEach(this::fileSystem);
     metastore.forEach(this::metastore);
     return reasons;

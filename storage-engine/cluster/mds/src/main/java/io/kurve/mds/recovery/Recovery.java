@@ -98,10 +98,6 @@ public final class Recovery {
   static final String GIVEN_UP =
       "the disk was declared permanently lost when the metadata store was recovered";
 
-  private static final String BIN_IS_OLD =
-      "the metadata store was recovered from an older copy, so its recycle bin may list a volume"
-          + " that has since been restored";
-
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
   private final ClusterTable clusterTable;
@@ -310,7 +306,7 @@ public final class Recovery {
     records.add(
         new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + MORE_IDS));
     records.add(new RecoveryRecord(ids, now, false, findings));
-    records.add(new RetentionClockRecord(clock.observedMillis(), Optional.of(BIN_IS_OLD)));
+    records.add(clock.heldAfterRecovery());
     records.addAll(lost);
     return records;
   }

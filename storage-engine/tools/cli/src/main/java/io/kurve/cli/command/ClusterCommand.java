@@ -341,7 +341,8 @@ public final class ClusterCommand {
       description = {
         "Confirms that the clock of the MDS's machine is correct.",
         "After the clock jumps by more than a minute, deleted volumes stay in the recycle"
-            + " bin beyond their retention time until you run this command."
+            + " bin beyond their retention time until you run this command. The same holds after a"
+            + " recovery of the metadata: review the recycle bin first."
       },
       mixinStandardHelpOptions = true)
   int confirmClock(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
