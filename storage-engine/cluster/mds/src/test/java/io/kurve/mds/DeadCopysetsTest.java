@@ -10,6 +10,7 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.metadata.ChunkserverReport.OutOfService;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.ClusterRecovery.Losses;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.FileSystems;
@@ -355,6 +356,42 @@ final class DeadCopysetsTest {
     cluster.await(files.deleteFileSystem(id, Optional.of(Duration.ZERO), true));
 
     cluster.until(() -> user.records("volume") == 2);
+  }
+
+  @Test
+  void rule67TheOrderEndsOnlyWhenTheHoldersAreFenced() {
+    Opened opened = cluster.open("damaged", "host");
+    cluster.stop(disk);
+    cluster.run(Duration.ofSeconds(12));
+    removeDisk();
+    // A lease for "not mapped" makes the fence take a moment.
+    assertThat(user.segment(opened, 64, false)).isEmpty();
+    Set<CopysetId> named = copysetsIn(cluster.refusal(recoverCopysets(true)).cure());
+
+    cluster.await(recoverCopysets(named, true));
+
+    assertThat(cluster.await(user.volumes().info("damaged")).attachments()).isEmpty();
+    assertThat(cluster.await(recoverCopysets(named, true)).volumes()).containsExactly("damaged");
+  }
+
+  @Test
+  void rule67ThePreviewHasTheCommandThatIsTooLongForAnError() {
+    TestCluster large = TestCluster.started(3, 150);
+    for (Disk lost : large.disks.values()) {
+      large.stop(lost);
+      large.await(large.mds.services().maintenance().removeDisk(lost.id.orElseThrow()));
+    }
+    large.run(Duration.ofSeconds(12));
+    ClusterRecovery recovery = large.mds.services().recovery();
+    assertThat(large.refusal(recovery.recoverCopysets(Set.of(), true)).cure())
+        .hasSizeLessThan(1500)
+        .contains("the command that `kurve copyset recover` prints");
+
+    String first = large.await(recovery.recoverCopysets(Set.of(), false)).copysets().getFirst();
+    large.await(recovery.recoverCopysets(copysetsIn(first), true));
+
+    assertThat(copysetsIn(first)).hasSize(150);
+    assertThat(large.await(recovery.recoverCopysets(Set.of(), false)).copysets()).isEmpty();
   }
 
   private void loseDiskAndStore() {

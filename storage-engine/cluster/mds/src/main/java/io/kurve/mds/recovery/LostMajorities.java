@@ -71,6 +71,9 @@ public final class LostMajorities {
   /** Each is some records: well below the number of writes that a transaction takes. */
   private static final int AT_ONCE = 12;
 
+  /** The control plane cuts an error's remedy at 1,500 characters. */
+  private static final int MAX_NAMES_IN_ERROR = 40;
+
   /** As raft elects: whoever has the newest end lacks nothing that the others have committed. */
   private static final Comparator<CopysetReport> BY_LOG =
       Comparator.comparing(CopysetReport::copyset)
@@ -158,12 +161,51 @@ public final class LostMajorities {
           if (!wanted.isEmpty()) {
             requireNamed(withoutReplica(chosen), wanted);
           }
-          return new Losses(chosen.stream().map(this::describe).toList(), volumes(chosen));
+          return losses(chosen, wanted, confirmed);
         })
         .thenCompose(losses ->
             confirmed
-                ? order(wanted).thenApply(_ -> losses)
+                ? order(wanted).thenCompose(_ -> awaitFences(wanted)).thenApply(_ -> losses)
                 : CompletableFuture.completedStage(losses));
+  }
+
+  private Losses losses(List<CopysetRecord> chosen, Set<CopysetId> wanted, boolean confirmed) {
+    List<String> lines = new ArrayList<>();
+    Set<CopysetId> offered = new TreeSet<>(wanted);
+    for (CopysetRecord copyset : chosen) {
+      String line = describe(copyset);
+      if (!confirmed && best(copyset).isEmpty() && !offered.contains(copyset.copyset().id())) {
+        List<CopysetId> group = ids(sharingDisks(List.of(copyset)));
+        offered.addAll(group);
+        line += "; to give up the copysets of these disks, run " + giveUpCommand(group);
+      }
+      lines.add(line);
+    }
+    // A client repeats the order while a fence is outstanding.
+    List<CopysetId> dead = dead(wanted);
+    dead.forEach(id -> lines.add(id + " has been given up: all its data is lost"));
+    return new Losses(lines, volumes(Stream.concat(ids(chosen).stream(), dead.stream()).toList()));
+  }
+
+  private List<CopysetId> dead(Set<CopysetId> among) {
+    return among.stream().filter(topologyTable::isDead).sorted().toList();
+  }
+
+  /** Until then, a holder could still write to the live chunks of a lost segment (rule 67). */
+  private CompletionStage<Void> awaitFences(Set<CopysetId> wanted) {
+    return context.table(ClusterTable.class).isRecovering()
+        ? CompletableFuture.completedStage(null)
+        : fencing.awaitSoon(volumeTable.reservesIn(dead(wanted)));
+  }
+
+  private static List<CopysetId> ids(List<CopysetRecord> copysets) {
+    return copysets.stream().map(copyset -> copyset.copyset().id()).toList();
+  }
+
+  private static String giveUpCommand(List<CopysetId> ids) {
+    return ids.stream()
+        .map(CopysetId::toString)
+        .collect(Collectors.joining(" ", "`kurve copyset recover --accept-loss ", "`"));
   }
 
   private List<CopysetRecord> chosen(Set<CopysetId> wanted) {
@@ -180,11 +222,13 @@ public final class LostMajorities {
         .toList();
   }
 
-  /** A dead copyset is known while a segment names it, so that the order can be repeated. */
+  /** A dead copyset is known by its tombstones or segments, so that the order can be repeated. */
   private void requireKnown(Set<CopysetId> wanted) {
     wanted.stream()
         .filter(
             id -> !topologyTable.copysets().containsKey(id) && volumeTable.mappedChunks(id) == 0)
+        .filter(id ->
+            repairTable.retired().stream().noneMatch(old -> old.record().copyset().id().equals(id)))
         .findFirst()
         .ifPresent(id -> {
           throw new KurveException(
@@ -274,9 +318,7 @@ public final class LostMajorities {
                 .formatted(id, names(copyset.members())));
   }
 
-  private List<String> volumes(List<CopysetRecord> copysets) {
-    Set<CopysetId> ids =
-        copysets.stream().map(copyset -> copyset.copyset().id()).collect(Collectors.toSet());
+  private List<String> volumes(List<CopysetId> ids) {
     return volumeTable.volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> ids.stream().anyMatch(id -> volumeTable.mayHaveGrant(volume.id(), id)))
@@ -346,14 +388,16 @@ public final class LostMajorities {
     }
     // The remedy for an order without names covers one failure, not all of them.
     List<CopysetRecord> affected = sharingDisks(wanted.isEmpty() ? dead.subList(0, 1) : dead);
-    List<CopysetId> ids = affected.stream().map(copyset -> copyset.copyset().id()).toList();
+    List<CopysetId> ids = ids(affected);
     if (!wanted.containsAll(ids)) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          "the copysets without a replica on %s are given up only if the command names all of them"
-              .formatted(names(members(affected))),
-          "start the chunkservers, or name only other copysets; if the disks are permanently lost, give up their copysets, which `kurve copyset recover` lists: `kurve copyset recover --accept-loss %s`"
-              .formatted(ids.stream().map(CopysetId::toString).collect(Collectors.joining(" "))));
+          "copysets without a replica are given up only if the command names all %d of them on %s"
+              .formatted(ids.size(), names(members(affected))),
+          "start the chunkservers, or name only other copysets; if the disks are permanently lost, give up their copysets"
+              + (ids.size() <= MAX_NAMES_IN_ERROR
+                  ? ", which `kurve copyset recover` lists: " + giveUpCommand(ids)
+                  : " with the command that `kurve copyset recover` prints"));
     }
   }
 

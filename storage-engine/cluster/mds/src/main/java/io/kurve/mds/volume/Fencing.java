@@ -1,10 +1,13 @@
 package io.kurve.mds.volume;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.Timeouts;
 import io.kurve.mds.state.Change;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,11 +60,41 @@ public final class Fencing {
 
   /** Goes on with all that the records say is being fenced. */
   public void resume() {
-    for (VolumeId volume : List.copyOf(volumeTable.volumes().keySet())) {
-      attachmentTable.attachments(volume).record().holdings().stream()
-          .filter(Holding::fencing)
-          .forEach(holding -> context.background(carryOn(holding.id())));
-    }
+    beingFenced(_ -> true).forEach(attachment -> context.background(carryOn(attachment)));
+  }
+
+  private List<AttachmentId> beingFenced(Predicate<VolumeId> volumes) {
+    return volumeTable.volumes().keySet().stream()
+        .filter(volumes)
+        .flatMap(volume -> attachmentTable.attachments(volume).record().holdings().stream())
+        .filter(Holding::fencing)
+        .map(Holding::id)
+        .toList();
+  }
+
+  /** Ends when the begun fences of these volumes are committed, or as {@link #soon} does. */
+  public CompletionStage<Void> awaitSoon(Predicate<VolumeId> volumes) {
+    return CompletableFuture.allOf(
+        beingFenced(volumes).stream()
+            .map(attachment -> soon(attachment, carryOn(attachment)).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Ends with UNAVAILABLE if the attachment's fence takes longer than a call may. */
+  CompletionStage<Void> soon(AttachmentId attachment, CompletionStage<Void> fence) {
+    return Timeouts.within(
+        context.loop(), context.timings().deadline(), fence, () -> late(attachment));
+  }
+
+  private KurveException late(AttachmentId attachment) {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        attachment
+            + " is revoked at the MDS but not fenced yet: "
+            + holdUp(attachment).orElse("the metadata store update")
+            + " is blocking the fence",
+        "fencing continues automatically when the copyset has a quorum; repeat the request to wait"
+            + " for it");
   }
 
   /** Why it takes longer: the copyset that has not committed it yet. */

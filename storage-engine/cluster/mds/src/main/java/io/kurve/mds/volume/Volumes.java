@@ -27,7 +27,6 @@ import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.leadership.Timeouts;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
 import io.kurve.mds.topology.Drains;
@@ -223,20 +222,7 @@ public final class Volumes implements VolumeAdmin {
           behind.check(attachment);
           return attachment;
         })
-        .thenCompose(id ->
-            Timeouts.within(
-                context.loop(), context.timings().deadline(), fencing.fence(id), () -> late(id)));
-  }
-
-  private KurveException late(AttachmentId attachment) {
-    return new KurveException(
-        ErrorCode.UNAVAILABLE,
-        attachment
-            + " is revoked at the MDS but not fenced yet: "
-            + fencing.holdUp(attachment).orElse("the metadata store update")
-            + " is blocking the fence",
-        "fencing continues automatically when the copyset has a quorum; repeat the request to wait"
-            + " for it");
+        .thenCompose(id -> fencing.soon(id, fencing.fence(id)));
   }
 
   /**
