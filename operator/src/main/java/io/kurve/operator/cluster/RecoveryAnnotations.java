@@ -26,7 +26,7 @@ record RecoveryAnnotations(
   static final String ACCEPT_LOSS = "kurve.io/accept-loss";
 
   /** The image's launcher splits the options at spaces, and expands patterns. */
-  private static final Pattern DISK_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
+  private static final Pattern DISK_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*(@\\d+)?");
 
   static RecoveryAnnotations of(KurveCluster cluster, ClusterId id, Report report) {
     return new RecoveryAnnotations(
@@ -101,7 +101,10 @@ record RecoveryAnnotations(
   String mdsOptions() {
     return "--from-disks"
         + (lost().isEmpty() || hasInvalidName() ? "" : " --lost " + String.join(",", lost()))
-        + (Boolean.parseBoolean(value(ACCEPT_LOSS)) ? " --accept-loss" : "");
+        + (Boolean.parseBoolean(value(ACCEPT_LOSS)) ? " --accept-loss" : "")
+        + (value(ACCEPT_LOSS).matches("\\d{1,18}")
+            ? " --accept-loss-for " + value(ACCEPT_LOSS)
+            : "");
   }
 
   String remedyWhileWaiting() {

@@ -52,6 +52,10 @@ final class RecoveryAnnotationsTest {
                     "true"))
                 .mdsOptions())
         .isEqualTo("--from-disks --lost node1-a,cs-7 --accept-loss");
+    assertThat(
+            of(Map.of(RecoveryAnnotations.LOST, "cs-7@12", RecoveryAnnotations.ACCEPT_LOSS, "12"))
+                .mdsOptions())
+        .isEqualTo("--from-disks --lost cs-7@12 --accept-loss-for 12");
     for (String invalid : List.of("a --bootstrap", "--accept-loss", "*")) {
       RecoveryAnnotations wanted = of(Map.of(RecoveryAnnotations.LOST, invalid));
       assertThat(wanted.mdsOptions()).isEqualTo("--from-disks");

@@ -167,13 +167,20 @@ record MdsArguments(
       Option.text(
               "--lost",
               "DISK[,...]",
-              "the names or ids of permanently lost disks, which the recovery does not wait for")
+              "the names or ids of permanently lost disks, which the recovery does not wait for; a value that an earlier recovery was given counts only as DISK@NUMBER, which the status prints")
           .notBlank()
           .onlyWith(FROM_DISKS);
   private static final Option<String> ACCEPT_LOSS =
       Option.flag(
               "--accept-loss",
-              "recover even if a copyset has no majority without the lost disks, and give up copysets that have no replica left if --lost has the ids of their disks")
+              "recover even if a copyset has no majority without the lost disks, and give up copysets that have no replica left if --lost has the ids of their disks; ignored if an earlier recovery was given this option")
+          .onlyWith(FROM_DISKS);
+  private static final Option<Long> ACCEPT_LOSS_FOR =
+      Option.of(
+              "--accept-loss-for",
+              "NUMBER",
+              "as --accept-loss, for the one recovery whose status prints this number",
+              MdsArguments::occasion)
           .onlyWith(FROM_DISKS);
 
   private static final List<Option<?>> ETCD_OPTIONS =
@@ -215,7 +222,8 @@ record MdsArguments(
               RETENTION,
               FROM_DISKS,
               LOST,
-              ACCEPT_LOSS),
+              ACCEPT_LOSS,
+              ACCEPT_LOSS_FOR),
           Set.of(Leniency.LAST_VALUE_WINS));
 
   /** The options that name a store, which export and import pass on. */
@@ -305,7 +313,7 @@ record MdsArguments(
 
   private static Optional<DiskRecoveryOrder> fromDisks(CommandLine line) {
     if (!line.has(FROM_DISKS)) {
-      if (line.has(LOST) || line.has(ACCEPT_LOSS)) {
+      if (line.has(LOST) || line.has(ACCEPT_LOSS) || line.has(ACCEPT_LOSS_FOR)) {
         throw SYNTAX.invalid("--lost and --accept-loss are for --from-disks");
       }
       return Optional.empty();
@@ -319,7 +327,19 @@ record MdsArguments(
             .flatMap(names -> Stream.of(names.split(",")))
             .map(String::strip)
             .collect(Collectors.toSet());
-    return Optional.of(new DiskRecoveryOrder(line.get(CLUSTER_ID), lost, line.has(ACCEPT_LOSS)));
+    return Optional.of(
+        new DiskRecoveryOrder(
+            line.get(CLUSTER_ID),
+            lost,
+            line.has(ACCEPT_LOSS),
+            line.find(ACCEPT_LOSS_FOR).stream().mapToLong(Long::longValue).findFirst()));
+  }
+
+  private static long occasion(String text) {
+    if (!text.matches("\\d{1,18}")) {
+      throw new IllegalArgumentException("the value is not the number that the status prints");
+    }
+    return Long.parseLong(text);
   }
 
   private static Bootstrap bootstrap(CommandLine line) {

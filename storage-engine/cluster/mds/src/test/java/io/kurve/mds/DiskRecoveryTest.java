@@ -1,6 +1,5 @@
 package io.kurve.mds;
 
-import java.util.Optional;
 import static io.kurve.mds.TestCluster.GIB;
 import static io.kurve.mds.TestCluster.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +16,8 @@ import io.kurve.mds.recovery.DiskRecoveryOrder;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -152,6 +153,66 @@ final class DiskRecoveryTest {
     cluster.restart(cluster.disk(3));
     cluster.until(() -> cluster.disk(3).unconfirmed.isPresent());
     assertThat(cluster.disk(2).unconfirmed).isEmpty();
+  }
+
+  @Test
+  void rule58OptionsThatAreLeftFromARecoveryPermitNoLossInLaterOnes() {
+    createAndCopy("v");
+    String second = cluster.disk(2).id.orElseThrow().toString();
+    String[] leftover = {second, "disk-3"};
+    loseStore();
+    start(true, leftover);
+    assertThat(recoveredVolumes()).containsExactly("v");
+    cluster.awaitCurrentCopies();
+    loseStore();
+    start(false);
+    assertThat(recoveredVolumes()).containsExactly("v");
+    cluster.awaitCurrentCopies();
+    loseStore();
+    cluster.stop(cluster.disk(2));
+    cluster.stop(cluster.disk(3));
+
+    start(true, leftover);
+    assertThat(reasonsLater()).contains("waiting for disk-2", "disk-3 (", "ignored");
+
+    String remedy = cluster.status().reasons().getFirst().cure();
+    String[] lost = remedy.substring(remedy.lastIndexOf(' ') + 1).split(",");
+    long number = Long.parseLong(lost[0].substring((second + "@").length()));
+    start(true, lost);
+    assertThat(reasonsLater()).contains("no majority", "--accept-loss-for " + number);
+    startAccepting(number - 1, lost);
+    assertThat(reasonsLater()).contains("no majority");
+    startAccepting(number, second + "@0", lost[1]);
+    assertThat(reasonsLater()).contains("waiting for disk-2");
+
+    startAccepting(number, lost);
+    assertThat(reasonsLater()).contains("a leader of");
+  }
+
+  private void startAccepting(long occasion, String... lost) {
+    cluster.cutMdsOff();
+    cluster
+        .replaceMds()
+        .startFromDisks(
+            new DiskRecoveryOrder(
+                TestCluster.CLUSTER, Set.of(lost), false, OptionalLong.of(occasion)));
+  }
+
+  @Test
+  void rule58ALeftoverBootstrapOnAnEmptyStoreLosesNothing() {
+    new SnapshotUser(cluster).volume("v", GIB, "data", 0);
+    cluster.awaitCurrentCopies();
+    loseStore();
+    cluster.replaceMds();
+    cluster.bootstrap(3, 4);
+    cluster.startMds();
+    assertThat(reasonsLater()).contains("METASTORE_BEHIND");
+
+    loseStore();
+    start(false);
+
+    assertThat(recoveredVolumes()).containsExactly("v");
+    assertThat(new SnapshotUser(cluster).read("v", 0)).containsExactly("data");
   }
 
   @Test

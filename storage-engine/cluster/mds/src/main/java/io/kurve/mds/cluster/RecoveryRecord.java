@@ -24,6 +24,10 @@ public record RecoveryRecord(long highestId, Instant since, boolean done, List<S
       RecordKind.fixedLayout(
           15, 1, RecoveryRecord.class, RecoveryRecord::write, (in, _) -> read(in));
 
+  /** Stored and compared, so this text must never change. */
+  private static final String SPENT =
+      " was given for a recovery from the disks, and does not apply to a later one";
+
   public RecoveryRecord {
     findings = List.copyOf(findings);
   }
@@ -43,6 +47,17 @@ public record RecoveryRecord(long highestId, Instant since, boolean done, List<S
   private static String deadCopysetsFinding(String pool) {
     return "copysets of pool %s have lost every replica: `kurve cluster status` names the damaged volumes, and volumes that were created there after the backup may be gone"
         .formatted(pool);
+  }
+
+  /** The finding about an option that permits a loss, which later recoveries ignore. */
+  public static String spentOptionFinding(String option) {
+    return option + SPENT;
+  }
+
+  /** The findings that the next recovery keeps. */
+  public List<String> lastingFindings() {
+    // Only its findings tell in which pools an unfinished recovery has given up copysets.
+    return findings.stream().filter(finding -> !done || finding.endsWith(SPENT)).toList();
   }
 
   @Override

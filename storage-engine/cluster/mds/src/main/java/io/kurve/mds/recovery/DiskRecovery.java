@@ -179,43 +179,50 @@ public final class DiskRecovery {
         ports.store(),
         heard.values().stream().map(Newcomer::seen).toList(),
         lost,
+        order.options(),
         ports.wallClock().instant());
   }
 
   private List<ChunkserverRecord> lostDisks(RecoverySource source) {
+    DiskRecoveryOrder.Occasion occasion = source.occasion();
+    DiskRecoveryOrder applying = order.on(occasion);
+    List<String> spent = order.spentOptions(occasion);
+    String ignored =
+        spent.isEmpty()
+            ? ""
+            : "; left from an earlier recovery, and ignored: " + String.join(", ", spent);
     List<ChunkserverRecord> missing = source.missingDisks(present);
+    String declareLost =
+        "start the chunkservers; if these disks are permanently lost, restart the MDS with --from-disks --lost "
+            + missing.stream().map(occasion::shortName).collect(Collectors.joining(","));
     List<ChunkserverRecord> awaited =
-        missing.stream().filter(disk -> !order.givesUp(disk, missing)).toList();
+        missing.stream().filter(disk -> !applying.givesUp(disk, missing)).toList();
     if (!awaited.isEmpty()) {
-      throw waiting("waiting for " + Recovery.names(awaited), declareLost(missing));
+      throw waiting("waiting for " + Recovery.names(awaited) + ignored, declareLost);
     }
     Optional<String> loss = source.lostMajorities(present);
-    if (loss.isPresent() && !order.acceptLoss()) {
+    if (loss.isPresent() && !applying.acceptLoss()) {
       throw waiting(
-          loss.get(),
-          "bring one of the disks back; or restart the MDS with --accept-loss added, and then run `kurve copyset recover`");
+          loss.get() + ignored,
+          "bring one of the disks back; or restart the MDS with %s added, and then run `kurve copyset recover`"
+              .formatted(occasion.acceptance()));
     }
     List<ChunkserverRecord> namedOnly =
         source.disksOfDeadCopysets(present).stream()
-            .filter(disk -> !order.namesById(disk))
+            .filter(disk -> !applying.namesById(disk))
             .toList();
     if (!namedOnly.isEmpty()) {
       throw waiting(
           "copysets would lose all their data with %s, so each of these disks must be declared lost by its id"
               .formatted(Recovery.names(namedOnly)),
-          declareLost(missing));
+          declareLost);
     }
     return missing.stream()
         .map(disk ->
-            order.acceptLoss() && order.namesById(disk)
+            applying.acceptLoss() && applying.namesById(disk)
                 ? disk.withLossAccepted()
                 : disk.suspendedFor(Recovery.GIVEN_UP))
         .toList();
-  }
-
-  private static String declareLost(List<ChunkserverRecord> missing) {
-    return "start the chunkservers; if these disks are permanently lost, restart the MDS with --from-disks --lost "
-        + missing.stream().map(disk -> disk.id().toString()).collect(Collectors.joining(","));
   }
 
   private long revisionOn(ReplicaId disk) {

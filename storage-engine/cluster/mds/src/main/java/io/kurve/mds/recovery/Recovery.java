@@ -256,7 +256,8 @@ public final class Recovery {
                 behind.highest(),
                 context.image(),
                 context.now(),
-                given.stream().map(disk -> disk.suspendedFor(GIVEN_UP)).toList())
+                given.stream().map(disk -> disk.suspendedFor(GIVEN_UP)).toList(),
+                List.of())
             .stream()
             .<Change>map(Change.Put::new)
             .toList(),
@@ -285,18 +286,18 @@ public final class Recovery {
    * The records that begin a recovery.
    *
    * @param lost the suspended records of the disks that are declared lost
+   * @param options of the MDS that permit a loss
    */
   static List<StoredRecord> raise(
-      Seen seen, Image image, Instant now, List<ChunkserverRecord> lost) {
+      Seen seen, Image image, Instant now, List<ChunkserverRecord> lost, List<String> options) {
     RetentionClockRecord clock = image.table(VolumeTable.class).retentionClock();
-    // Only its findings tell in which pools an unfinished recovery has given up copysets.
     List<String> findings =
-        image
-            .table(ClusterTable.class)
-            .recovery()
-            .filter(earlier -> !earlier.done())
-            .map(RecoveryRecord::findings)
-            .orElse(List.of());
+        Stream.concat(
+                image.table(ClusterTable.class).recovery().stream()
+                    .flatMap(earlier -> earlier.lastingFindings().stream()),
+                options.stream().map(RecoveryRecord::spentOptionFinding))
+            .distinct()
+            .toList();
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
     long ids = seen.highestId() + MORE_IDS;
     LOG.warn("recovering the metadata store: raising all counters above {}", seen);

@@ -45,6 +45,15 @@ public final class RecoverySource {
         .forEach(record -> image.replay(new Change.Put(record), copy.revision()));
   }
 
+  /** Each recovery raises the highest id, which therefore tells recoveries apart. */
+  public DiskRecoveryOrder.Occasion occasion() {
+    return image
+        .table(ClusterTable.class)
+        .recovery()
+        .map(last -> new DiskRecoveryOrder.Occasion(last.highestId(), last.findings()))
+        .orElse(new DiskRecoveryOrder.Occasion(0, List.of()));
+  }
+
   /** The disks that may hold replicas or a newer copy. */
   public List<ChunkserverRecord> expectedDisks() {
     TopologyTable topology = image.table(TopologyTable.class);
@@ -114,9 +123,10 @@ public final class RecoverySource {
    * The store then holds a cluster whose {@link Recovery} has begun.
    *
    * @param lost the suspended records of the disks that are declared lost
+   * @param options that permit a loss
    */
   CompletionStage<Void> importInto(
-      MetaStore store, List<Seen> reported, List<ChunkserverRecord> lost, Instant now) {
+      MetaStore store, List<Seen> reported, List<ChunkserverRecord> lost, List<String> options, Instant now) {
     ClusterTable cluster = image.table(ClusterTable.class);
     Seen own =
         new Seen(
@@ -126,7 +136,7 @@ public final class RecoverySource {
             new AttachmentId(cluster.reservedThrough(IdKind.ATTACHMENT)));
     List<StoredRecord> records =
         new ArrayList<>(
-            Recovery.raise(reported.stream().reduce(own, Seen::raisedBy), image, now, lost));
+            Recovery.raise(reported.stream().reduce(own, Seen::raisedBy), image, now, lost, options));
     // As removed disks, they are rebuilt at once, and then leave the status.
     lost.forEach(disk -> records.add(new DrainRecord(disk.id(), now, true)));
     return CopyImport.run(store, copy, records);
