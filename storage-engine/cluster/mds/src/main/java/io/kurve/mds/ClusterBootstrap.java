@@ -7,6 +7,7 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.metastore.Entry;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
@@ -95,16 +96,20 @@ public final class ClusterBootstrap {
             });
   }
 
-  /** Ends with the cluster that the store holds. */
-  public static CompletionStage<Optional<ClusterRecord>> find(MetaStore store) {
+  static CompletionStage<Optional<Entry>> get(MetaStore store, String key) {
     return store
-        .get(Keys.CLUSTER)
+        .get(key)
         .exceptionally(failure -> {
           throw new KurveException(
               ErrorCode.UNAVAILABLE,
               "the metadata store does not answer: " + LeaderContext.cause(failure).getMessage(),
               "try again later");
-        })
+        });
+  }
+
+  /** Ends with the cluster that the store holds. */
+  public static CompletionStage<Optional<ClusterRecord>> find(MetaStore store) {
+    return get(store, Keys.CLUSTER)
         .thenApply(entry ->
             entry.map(found -> {
               if (ClusterTable.codec().decode(found.key(), found.value())

@@ -4,9 +4,16 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.FailureDomain;
+import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.SystemRandom;
+import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.record.StoredRecord;
+import io.kurve.mds.topology.PoolRecord;
+import io.kurve.mds.volume.PolicyRecord;
 import io.kurve.metastore.embedded.EmbeddedMetaStore;
 import io.kurve.metastore.etcd.EtcdAccess;
 import io.kurve.metastore.etcd.EtcdMetaStore;
@@ -17,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -24,6 +32,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -139,9 +148,54 @@ final class MetastoreOpening {
               ClusterBootstrap.bootstrap(
                   store, wanted, bootstrap.get().policy(), bootstrap.get().failureDomain()));
       LOG.info("cluster {} was created at {}", stored.cluster(), stored.created());
+      List<String> ignored = ignoredOptions(store, stored, bootstrap.get());
+      if (!ignored.isEmpty()) {
+        LOG.warn(
+            "--bootstrap changes nothing in a cluster that exists, and these options are ignored: {} — remove --bootstrap; `kurve pool set` and `kurve cluster policy` change the settings",
+            String.join(", ", ignored));
+      }
       return;
     }
     check(store);
+  }
+
+  List<String> ignoredOptions(
+      MetaStore store, ClusterRecord stored, MdsArguments.Bootstrap wanted) {
+    PoolRecord pool =
+        stored(
+            store,
+            new PoolRecord(Pool.DEFAULT, stored.replicas(), FailureDomain.SERVER),
+            PoolRecord.class);
+    VolumePolicy policy =
+        stored(store, new PolicyRecord(VolumePolicy.STANDARD), PolicyRecord.class).policy();
+    return Stream.of(
+            difference("--replicas", wanted.replicas(), pool.replicas()),
+            difference("--chunkservers", wanted.chunkservers(), stored.chunkservers()),
+            difference("--copysets", wanted.copysets(), stored.copysets()),
+            difference(
+                "--failure-domain", wanted.failureDomain().label(), pool.failureDomain().label()),
+            difference(
+                "--overcommit",
+                wanted.policy().overcommitPercent() / 100.0,
+                policy.overcommitPercent() / 100.0),
+            difference(
+                "--retention",
+                TimeSpan.toHuman(wanted.policy().retention()),
+                TimeSpan.toHuman(policy.retention())))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private <R extends StoredRecord> R stored(MetaStore store, R ifAbsent, Class<R> type) {
+    return patiently(() -> ClusterBootstrap.get(store, ifAbsent.key()))
+        .map(entry -> type.cast(Tables.newImage().codec().decode(entry.key(), entry.value())))
+        .orElse(ifAbsent);
+  }
+
+  private static Optional<String> difference(String option, Object wanted, Object stored) {
+    return wanted.equals(stored)
+        ? Optional.empty()
+        : Optional.of("%s %s (the cluster has %s)".formatted(option, wanted, stored));
   }
 
   /**
