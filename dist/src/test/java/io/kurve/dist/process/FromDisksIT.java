@@ -73,6 +73,24 @@ final class FromDisksIT {
   }
 
   @Test
+  void aPlaygroundAcceptsTheLossOfAMajorityAndOfAWholePool() throws Exception {
+    try (TestPlayground playground =
+        TestPlayground.up(folder, "--size", "16MiB", "--disk-size", "1GiB", "--pool", "scratch")) {
+      playground.json("volume", "create", "lost", "--size", "16MiB", "--pool", "scratch");
+      DeviceImage demo = written("demo");
+      awaitCurrentCopies(playground);
+      playground.kurve("playground", "down").ok();
+      Path aside = Files.move(playground.directory(), folder.resolve("aside"));
+      bringBack(aside, playground, "chunkserver-1/disk");
+
+      playground.upAgain("--from-disks", "--accept-loss");
+
+      demo.assertIsOn(Path.of("/dev/kurve/demo"));
+      assertThat(playground.kurve("cluster", "status").out()).contains("VOLUMES_DAMAGED", "lost");
+    }
+  }
+
+  @Test
   void aNewEtcdIsFilledWhileTheChunkserversRun() throws Exception {
     try (TestPlayground playground =
         TestPlayground.up(

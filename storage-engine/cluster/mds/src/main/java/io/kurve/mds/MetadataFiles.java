@@ -5,7 +5,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
-import io.kurve.core.metadata.DiskCopies.ExpectedDisk;
+import io.kurve.core.metadata.DiskCopies.RecoveryNeeds;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.ThreadEventLoop;
@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -158,22 +159,23 @@ public final class MetadataFiles {
   }
 
   /**
-   * The disks that a recovery from a disk's copy waits for.
+   * What a recovery from a disk's copy needs.
    *
-   * @throws KurveException REFUSED if a copyset has no majority among the present stores
+   * @throws KurveException REFUSED if a copyset has no majority among the present stores, unless
+   *     that loss is accepted
    */
-  public static List<ExpectedDisk> expectedDisks(List<Bytes> copy, Set<StoreId> present) {
+  public static RecoveryNeeds recoveryNeeds(
+      List<Bytes> copy, Set<StoreId> present, boolean acceptLoss) {
     RecoverySource source =
         new RecoverySource("the disks' copy of the metadata", copy, Tables.newImage());
-    source
-        .lostMajorities(present)
-        .ifPresent(loss -> {
-          throw new KurveException(
-              ErrorCode.REFUSED, loss, "put the missing disks back; nothing was changed");
-        });
-    return source.expectedDisks().stream()
-        .map(disk -> new ExpectedDisk(disk.replica(), disk.diskName(), disk.labels()))
-        .toList();
+    Optional<String> loss = source.lostMajorities(present);
+    if (loss.isPresent() && !acceptLoss) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          loss.get(),
+          "put the missing disks back, or add --accept-loss; nothing was changed");
+    }
+    return source.needs(present);
   }
 
   private static void join(CompletionStage<Void> stage) {

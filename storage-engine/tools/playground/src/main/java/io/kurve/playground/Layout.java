@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  *   D/lock                       held by the command that changes something
  *   D/destroying                 its removal has begun
  *   D/born                       the cluster has been made: never again
- *   D/from-disks                 a recovery is pending; the ids of lost disks, one a line
+ *   D/from-disks                 a recovery is pending; the lost disks and the accepted losses, one a line
  *   D/attachments                "volume host..." a line: what up attaches again
  *   D/attachments.lock           held while that is changed
  *   D/mounts, D/mounts.lock      the same for file systems

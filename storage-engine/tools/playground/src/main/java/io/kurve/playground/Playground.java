@@ -8,6 +8,7 @@ import io.kurve.admin.TakingOver;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.CopysetId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +169,7 @@ public final class Playground {
     }
     hosts.await();
     metaserver.await();
+    recoverCopysets();
     awaitHealth(failures);
     PlaygroundRecovery.finish(layout);
     boolean isNew = !Files.exists(layout.attachments());
@@ -220,6 +223,23 @@ public final class Playground {
     }
   }
 
+  /** The MDS refuses until it has imported the copy, and the surviving replicas have reported. */
+  private void recoverCopysets() throws InterruptedException {
+    Set<CopysetId> copysets = PlaygroundRecovery.withoutMajority(layout);
+    if (copysets.isEmpty()) {
+      return;
+    }
+    progress.accept("recovering the copysets that have lost their majority ...");
+    Set<ErrorCode> temporary = EnumSet.of(ErrorCode.UNAVAILABLE, ErrorCode.REFUSED);
+    temporary.addAll(BUSY);
+    untilAnswered(
+            () -> call("the MDS", cluster().recovery().recoverCopysets(copysets, true)),
+            Instant.now().plus(HEALTHY_LIMIT),
+            temporary)
+        .volumes()
+        .forEach(volume -> progress.accept("volume " + volume + " may lack its last writes"));
+  }
+
   private void formatDisks() throws IOException {
     for (Roles.Spec spec : roles.chunkservers()) {
       if (Disks.isMissing(spec.store())) {
@@ -270,11 +290,16 @@ public final class Playground {
    * once. For questions, and for requests that have an id.
    */
   static <T> T untilAnswered(Supplier<T> question, Instant end) throws InterruptedException {
+    return untilAnswered(question, end, BUSY);
+  }
+
+  private static <T> T untilAnswered(Supplier<T> question, Instant end, Set<ErrorCode> temporary)
+      throws InterruptedException {
     while (true) {
       try {
         return question.get();
       } catch (KurveException e) {
-        if (!BUSY.contains(e.code()) || Instant.now().isAfter(end)) {
+        if (!temporary.contains(e.code()) || Instant.now().isAfter(end)) {
           throw e;
         }
       }

@@ -2,21 +2,29 @@ package io.kurve.playground;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.metadata.DiskCopies.ExpectedDisk;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.metadata.DiskCopies.RecoveryNeeds;
 import io.kurve.core.text.ShellWord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Prepares a folder so that the next start recovers the metadata from the disks. The order is a
  * file, so an interrupted recovery continues with any later start.
  */
 public final class PlaygroundRecovery {
+  private static final String ACCEPT_LOSS_FOR = "--accept-loss-for ";
+  private static final String RECOVER_COPYSET = "copyset ";
+
   private final Layout layout;
   private final Consumer<String> progress;
 
@@ -38,7 +46,7 @@ public final class PlaygroundRecovery {
             "run `kurve playground down --dir " + ShellWord.of(layout.directory()) + "` first");
       }
       if (!isPending(layout)) {
-        order(List.of());
+        Files.write(layout.recoveryFile(), List.of());
       }
       return existing.get();
     }
@@ -52,8 +60,8 @@ public final class PlaygroundRecovery {
               progress.accept(
                   "the earlier disk of "
                       + disk.name()
-                      + " is missing: its replicas are rebuilt from the other disks"));
-      order(disks.lost());
+                      + " is missing: its replicas are rebuilt where another disk has their data"));
+      order(disks.needs());
       if (!Files.exists(layout.attachments())) {
         String host = new Roles(layout, settings).hosts().getFirst().name();
         new Attachments(layout.attachments()).put(Playground.VOLUME, host);
@@ -78,10 +86,11 @@ public final class PlaygroundRecovery {
             .anyMatch(spec -> new ServerProcess(layout, spec.name()).find().isPresent());
   }
 
-  private void order(List<ExpectedDisk> lost) throws IOException {
-    Files.write(
-        layout.recoveryFile(),
-        lost.stream().map(disk -> disk.replica().chunkserver().toString()).toList());
+  private void order(RecoveryNeeds needs) throws IOException {
+    List<String> lines = new ArrayList<>(needs.lost());
+    needs.acceptLossFor().ifPresent(number -> lines.add(ACCEPT_LOSS_FOR + number));
+    needs.withoutMajority().forEach(id -> lines.add(RECOVER_COPYSET + id.value()));
+    Files.write(layout.recoveryFile(), lines);
   }
 
   static boolean isPending(Layout layout) {
@@ -90,13 +99,33 @@ public final class PlaygroundRecovery {
 
   /** Empty unless a recovery is pending. */
   static List<String> mdsArguments(Layout layout) {
-    try {
-      List<String> lost = Files.readAllLines(layout.recoveryFile());
-      return lost.isEmpty()
-          ? List.of("--from-disks")
-          : List.of("--from-disks", "--lost", String.join(",", lost));
-    } catch (NoSuchFileException none) {
+    if (!isPending(layout)) {
       return List.of();
+    }
+    List<String> arguments = new ArrayList<>(List.of("--from-disks"));
+    List<String> lost = values(layout, "").filter(line -> !line.contains(" ")).toList();
+    if (!lost.isEmpty()) {
+      arguments.addAll(List.of("--lost", String.join(",", lost)));
+    }
+    values(layout, ACCEPT_LOSS_FOR)
+        .forEach(number -> arguments.addAll(List.of(ACCEPT_LOSS_FOR.strip(), number)));
+    return arguments;
+  }
+
+  /** The copysets that the pending recovery may continue from a minority of their replicas. */
+  static Set<CopysetId> withoutMajority(Layout layout) {
+    return values(layout, RECOVER_COPYSET)
+        .map(id -> new CopysetId(Long.parseLong(id)))
+        .collect(Collectors.toSet());
+  }
+
+  private static Stream<String> values(Layout layout, String prefix) {
+    try {
+      return Files.readAllLines(layout.recoveryFile()).stream()
+          .filter(line -> line.startsWith(prefix))
+          .map(line -> line.substring(prefix.length()));
+    } catch (NoSuchFileException none) {
+      return Stream.empty();
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

@@ -10,6 +10,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskCopies.ExpectedDisk;
+import io.kurve.core.metadata.DiskCopies.RecoveryNeeds;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metastore.Bytes;
@@ -37,11 +38,7 @@ import java.util.stream.Stream;
  * @param count the highest number of a chunkserver
  */
 public record SurvivingDisks(
-    ClusterId cluster,
-    long diskBytes,
-    int count,
-    List<ExpectedDisk> listed,
-    List<ExpectedDisk> lost) {
+    ClusterId cluster, long diskBytes, int count, RecoveryNeeds needs, List<ExpectedDisk> lost) {
   private static final String PREFIX = "chunkserver-";
   private static final Pattern NAME = Pattern.compile(PREFIX + "[1-9][0-9]?");
 
@@ -51,7 +48,7 @@ public record SurvivingDisks(
     /**
      * @throws KurveException if the present stores are too few
      */
-    List<ExpectedDisk> expectedDisks(List<Bytes> copy, Set<StoreId> present);
+    RecoveryNeeds needs(List<Bytes> copy, Set<StoreId> present);
   }
 
   /** The names of the chunkservers that have a disk in the folder. */
@@ -89,8 +86,8 @@ public record SurvivingDisks(
             "move the older one out of the folder");
       }
     });
-    List<ExpectedDisk> listed =
-        reader.expectedDisks(newestCopy(layout, stores, progress), present.keySet());
+    RecoveryNeeds needs = reader.needs(newestCopy(layout, stores, progress), present.keySet());
+    List<ExpectedDisk> listed = needs.expected();
     listed.forEach(disk ->
         requireInPlace(layout, disk, present.getOrDefault(disk.replica().store(), disk.name())));
     return new SurvivingDisks(
@@ -103,7 +100,7 @@ public record SurvivingDisks(
             .mapToInt(SurvivingDisks::number)
             .max()
             .orElseThrow(),
-        listed,
+        needs,
         listed.stream().filter(disk -> !present.containsKey(disk.replica().store())).toList());
   }
 
@@ -189,7 +186,7 @@ public record SurvivingDisks(
 
   Topology topology() {
     List<DiskLabels> labels =
-        listed.stream()
+        needs.expected().stream()
             .sorted(Comparator.comparingInt(disk -> number(disk.name())))
             .map(ExpectedDisk::labels)
             .toList();

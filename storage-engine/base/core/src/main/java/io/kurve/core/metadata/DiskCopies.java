@@ -1,9 +1,11 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.unit.Geometry;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.zip.CRC32;
 
 /** The copies of the metadata that disks keep, from which a lost metadata store is recovered. */
@@ -74,6 +76,19 @@ public final class DiskCopies {
 
   /** A disk that a recovery from a copy waits for. */
   public record ExpectedDisk(ReplicaId replica, String name, DiskLabels labels) {}
+
+  /**
+   * What a recovery from a copy needs with the disks that are present.
+   *
+   * @param lost the MDS's values of {@code --lost} for the missing disks
+   * @param acceptLossFor the MDS's value of {@code --accept-loss-for}, if data may be lost
+   * @param withoutMajority the copysets that must continue from a minority of their replicas
+   */
+  public record RecoveryNeeds(
+      List<ExpectedDisk> expected,
+      List<String> lost,
+      OptionalLong acceptLossFor,
+      List<CopysetId> withoutMajority) {}
 
   /** Half of a disk's reserve, because the old copy stays until the new copy is complete. */
   public static int maxBytes(int slots) {

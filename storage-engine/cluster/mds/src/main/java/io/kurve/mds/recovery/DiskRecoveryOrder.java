@@ -40,9 +40,9 @@ public record DiskRecoveryOrder(
    * @param number differs from that of every earlier recovery
    * @param findings of the previous recovery
    */
-  public record Occasion(long number, List<String> findings) {
+  record Occasion(long number, List<String> findings) {
     /** The value for {@code --lost} that applies to this occasion only. */
-    public String name(ChunkserverRecord disk) {
+    String name(ChunkserverRecord disk) {
       return disk.id() + suffix();
     }
 

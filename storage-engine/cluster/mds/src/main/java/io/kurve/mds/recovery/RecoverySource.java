@@ -6,6 +6,8 @@ import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
+import io.kurve.core.metadata.DiskCopies.ExpectedDisk;
+import io.kurve.core.metadata.DiskCopies.RecoveryNeeds;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.mds.backup.CopyImport;
@@ -24,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -46,7 +49,7 @@ public final class RecoverySource {
   }
 
   /** Each recovery raises the highest id, which therefore tells recoveries apart. */
-  public DiskRecoveryOrder.Occasion occasion() {
+  DiskRecoveryOrder.Occasion occasion() {
     return image
         .table(ClusterTable.class)
         .recovery()
@@ -55,7 +58,7 @@ public final class RecoverySource {
   }
 
   /** The disks that may hold replicas or a newer copy. */
-  public List<ChunkserverRecord> expectedDisks() {
+  private List<ChunkserverRecord> expectedDisks() {
     TopologyTable topology = image.table(TopologyTable.class);
     return topology.chunkservers().values().stream()
         .filter(disk -> disk.suspended().isEmpty())
@@ -70,17 +73,8 @@ public final class RecoverySource {
 
   /** Says which copysets have no majority with only these stores. */
   public Optional<String> lostMajorities(Set<StoreId> present) {
-    Set<ReplicaId> usable = usable(present);
-    List<CopysetId> lost =
-        image.table(TopologyTable.class).copysets().values().stream()
-            .filter(copyset -> {
-              List<ReplicaId> voters = copyset.membership().voters();
-              return voters.stream().filter(usable::contains).count() <= voters.size() / 2;
-            })
-            .map(copyset -> copyset.copyset().id())
-            .toList();
-    List<CopysetId> dead =
-        deadCopysets(present).stream().map(copyset -> copyset.copyset().id()).toList();
+    List<CopysetId> lost = withoutMajority(present);
+    List<CopysetId> dead = deadIds(present);
     return lost.isEmpty() || missingDisks(present).isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -89,6 +83,34 @@ public final class RecoverySource {
                 + ", there is no majority for "
                 + Names.of(lost)
                 + (dead.isEmpty() ? "" : "; all data of " + Names.of(dead) + " would be lost"));
+  }
+
+  /** For a tool that knows the present stores before any server runs. */
+  public RecoveryNeeds needs(Set<StoreId> present) {
+    boolean losesData = lostMajorities(present).isPresent();
+    List<CopysetId> dead = deadIds(present);
+    return new RecoveryNeeds(
+        expectedDisks().stream()
+            .map(disk -> new ExpectedDisk(disk.replica(), disk.diskName(), disk.labels()))
+            .toList(),
+        missingDisks(present).stream().map(occasion()::name).toList(),
+        losesData ? OptionalLong.of(occasion().number()) : OptionalLong.empty(),
+        withoutMajority(present).stream().filter(id -> losesData && !dead.contains(id)).toList());
+  }
+
+  private List<CopysetId> withoutMajority(Set<StoreId> present) {
+    Set<ReplicaId> usable = usable(present);
+    return image.table(TopologyTable.class).copysets().values().stream()
+        .filter(copyset -> {
+          List<ReplicaId> voters = copyset.membership().voters();
+          return voters.stream().filter(usable::contains).count() <= voters.size() / 2;
+        })
+        .map(copyset -> copyset.copyset().id())
+        .toList();
+  }
+
+  private List<CopysetId> deadIds(Set<StoreId> present) {
+    return deadCopysets(present).stream().map(copyset -> copyset.copyset().id()).toList();
   }
 
   /** The missing disks of the copysets that have no replica on these stores. */
@@ -126,7 +148,11 @@ public final class RecoverySource {
    * @param options that permit a loss
    */
   CompletionStage<Void> importInto(
-      MetaStore store, List<Seen> reported, List<ChunkserverRecord> lost, List<String> options, Instant now) {
+      MetaStore store,
+      List<Seen> reported,
+      List<ChunkserverRecord> lost,
+      List<String> options,
+      Instant now) {
     ClusterTable cluster = image.table(ClusterTable.class);
     Seen own =
         new Seen(
@@ -136,7 +162,8 @@ public final class RecoverySource {
             new AttachmentId(cluster.reservedThrough(IdKind.ATTACHMENT)));
     List<StoredRecord> records =
         new ArrayList<>(
-            Recovery.raise(reported.stream().reduce(own, Seen::raisedBy), image, now, lost, options));
+            Recovery.raise(
+                reported.stream().reduce(own, Seen::raisedBy), image, now, lost, options));
     // As removed disks, they are rebuilt at once, and then leave the status.
     lost.forEach(disk -> records.add(new DrainRecord(disk.id(), now, true)));
     return CopyImport.run(store, copy, records);

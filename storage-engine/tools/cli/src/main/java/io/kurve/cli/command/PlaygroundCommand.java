@@ -161,6 +161,12 @@ public final class PlaygroundCommand implements Callable<Integer> {
     boolean fromDisks;
 
     @Option(
+        names = "--accept-loss",
+        description =
+            "with --from-disks: recover although copysets have lost most or all of their disks, and the data that only those disks held")
+    boolean acceptLoss;
+
+    @Option(
         names = {"--yes", "-y"},
         description = "no effect: up never asks for confirmation")
     boolean yes;
@@ -191,6 +197,10 @@ public final class PlaygroundCommand implements Callable<Integer> {
       },
       mixinStandardHelpOptions = true)
   int up(@Mixin Shape shape, @Mixin OutputOption output) throws IOException, InterruptedException {
+    if (shape.acceptLoss && !shape.fromDisks) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT, "--accept-loss is for --from-disks", "give both or neither");
+    }
     Layout layout = layout(shape.directory);
     Playground.Up up;
     try (Closeable _ = Machine.reserve(layout);
@@ -211,7 +221,10 @@ public final class PlaygroundCommand implements Callable<Integer> {
       Settings settings =
           shape.fromDisks
               ? new PlaygroundRecovery(layout, progress)
-                  .prepare(wanted, MetadataFiles::expectedDisks)
+                  .prepare(
+                      wanted,
+                      (copy, present) ->
+                          MetadataFiles.recoveryNeeds(copy, present, shape.acceptLoss))
               : new PlaygroundMaker(layout, progress).findOrMake(wanted);
       up = playground(layout, settings).up(Optional.ofNullable(shape.tls));
     }
