@@ -79,6 +79,18 @@ final class PackageIT {
   }
 
   @Test
+  void theLinksOfTheTopPagesLeadToFilesOfThePackage() throws Exception {
+    List<String> links =
+        Pattern.compile("]\\(([^):#]+)[)#]")
+            .matcher(bash("cat \"$1\"/*.md", installed))
+            .results()
+            .map(link -> link.group(1))
+            .toList();
+
+    assertThat(links).isNotEmpty().allSatisfy(link -> assertThat(installed.resolve(link)).exists());
+  }
+
+  @Test
   void theBillOfMaterialsListsEveryJar() throws Exception {
     JsonNode bom =
         new ObjectMapper().readTree(release.resolve("kurve-" + version + ".cdx.json").toFile());
