@@ -1,13 +1,20 @@
 package io.kurve.dist.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.ExitCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.FailureDomain;
+import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.VolumeAdmin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,7 +82,7 @@ final class FromDisksIT {
   @Test
   void aPlaygroundAcceptsTheLossOfAMajorityAndOfAWholePool() throws Exception {
     try (TestPlayground playground =
-        TestPlayground.up(folder, "--size", "16MiB", "--disk-size", "1GiB", "--pool", "scratch")) {
+        TestPlayground.up(folder, "--size", "16MiB", "--disk-size", "1GiB", "--pools", "scratch")) {
       playground.json("volume", "create", "lost", "--size", "16MiB", "--pool", "scratch");
       DeviceImage demo = written("demo");
       awaitCurrentCopies(playground);
@@ -116,6 +123,45 @@ final class FromDisksIT {
       playground.json("fs", "mount", "files", mount.toString());
       assertThat(mount.resolve("file")).hasContent("content");
       playground.awaitHealth("ok");
+    }
+  }
+
+  @Test
+  void rule67TheIntactPoolIsServedAfterTheLossOfTheMetadataAndOfAnotherPoolsOnlyDisk()
+      throws Exception {
+    try (StandaloneCluster cluster = new StandaloneCluster(folder)) {
+      cluster.startMds("--bootstrap", "--copysets", "4", "--retention", "0");
+      Stages.await(cluster.mds().pools().createPool("scratch", 1, FailureDomain.SERVER));
+      for (String disk : List.of("a", "b", "c")) {
+        cluster.addDisk(disk, Pool.DEFAULT);
+      }
+      cluster.addDisk("small", "scratch");
+      Deadline.await("two pools", () -> cluster.hasDisks(4) && cluster.reasons().isEmpty());
+      cluster.createAndWrite("intact", Pool.DEFAULT, "kept");
+      cluster.createAndWrite("damaged", "scratch", "gone");
+      Deadline.await("current copies", cluster::hasCurrentCopies);
+      cluster.kill("small");
+      cluster.loseMetadata();
+
+      cluster.startMds("--from-disks");
+      Deadline.await("a remedy", () -> cluster.reasons().toString().contains("--lost cs-"));
+      String remedy = cluster.reasons().getFirst().cure();
+      String lost = remedy.substring(remedy.lastIndexOf(' ') + 1);
+      cluster.startMds("--from-disks", "--lost", lost, "--accept-loss");
+
+      Deadline.await(
+          "the end of the recovery",
+          () -> cluster.reasons().stream().anyMatch(one -> one.code().equals("VOLUMES_DAMAGED")));
+      assertThat(cluster.read("intact", 4)).isEqualTo("kept");
+      assertThatThrownBy(() -> cluster.read("damaged", 4))
+          .isInstanceOfSatisfying(
+              KurveException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_LOST));
+      VolumeAdmin volumes = cluster.mds().volumes();
+      Stages.await(
+          volumes.delete(Stages.await(volumes.info("damaged")).volume().id(), Optional.empty()));
+      Deadline.await("the purge", () -> Stages.await(volumes.list()).size() == 1);
+      Stages.await(cluster.mds().pools().removePool("scratch"));
+      Deadline.await("a healthy cluster", () -> cluster.reasons().isEmpty());
     }
   }
 
