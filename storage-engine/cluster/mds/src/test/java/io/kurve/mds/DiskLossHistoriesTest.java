@@ -9,6 +9,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.MetadataService.Opened;
@@ -45,8 +46,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random volumes in pools with one, two and three replicas lose random disks, mostly with the
- * metadata store. A user then does only what the status says. The cluster must serve again, return
- * no wrong data, and name every volume that gives an error.
+ * metadata store. A user then does only what the status says. The cluster must end healthy, or with
+ * a status that only names the damaged volumes. It must return no wrong data, and be healthy once
+ * those volumes are deleted. The options that are left must permit no loss in the next recovery.
  */
 @Tag("slow")
 final class DiskLossHistoriesTest {
@@ -54,8 +56,7 @@ final class DiskLossHistoriesTest {
   private static final long[] CHUNKS = {0, 1, 2, 64, 65};
   private static final int SLOTS = 40_000;
   private static final Pattern DISK_ID = Pattern.compile("\\bcs-(\\d+)");
-  private static final Set<String> OBSTACLES =
-      Set.of("METASTORE_RECOVERING", "COPYSET_NO_QUORUM", "COPYSET_NO_LEADER", "POOL_INCOMPLETE");
+  private static final Pattern POOL = Pattern.compile("(?:disk to pool|with --pool) ([a-z]+)");
 
   private final TestCluster cluster = TestCluster.started(5, 6);
   private final PoolAdmin admin = new PoolAdmin(cluster);
@@ -82,9 +83,7 @@ final class DiskLossHistoriesTest {
     loseDisks(random);
     Set<String> deadPools = poolsWithDeadCopysets();
     if (random.nextInt(4) > 0) {
-      cluster.cutMdsOff();
-      cluster.store = new InMemoryMetaStore(cluster.loop);
-      restartMds();
+      loseMetadata();
     }
     followStatus(random);
 
@@ -105,6 +104,34 @@ final class DiskLossHistoriesTest {
     });
     checkSnapshots(deadPools);
     deleteEverything(found.values().stream().toList());
+    followStatus(random);
+    assertThat(cluster.status().health()).isEqualTo(Health.OK);
+    checkLeftoverOptions(random);
+  }
+
+  private void loseMetadata() {
+    cluster.cutMdsOff();
+    cluster.store = new InMemoryMetaStore(cluster.loop);
+    restartMds();
+  }
+
+  /** The user has declared one more disk lost, in vain, and that disk is now slow to start. */
+  private void checkLeftoverOptions(Random random) {
+    List<Disk> running = cluster.disks.values().stream().filter(disk -> !disk.stopped).toList();
+    Disk slow = running.get(random.nextInt(running.size()));
+    declaredLost.add(slow.id.orElseThrow().toString());
+    cluster.awaitCurrentCopies();
+    loseMetadata();
+    followStatus(random);
+    cluster.awaitCurrentCopies();
+
+    cluster.stop(slow);
+    loseMetadata();
+    cluster.run(Duration.ofSeconds(40));
+    assertThat(admin.codes()).containsExactly("METASTORE_RECOVERING");
+    cluster.restart(slow);
+    followStatus(random);
+    assertThat(slow.unconfirmed).isEmpty();
   }
 
   private void addPools(Random random) {
@@ -165,18 +192,20 @@ final class DiskLossHistoriesTest {
 
   /** The MDS also restarts at random moments. */
   private void followStatus(Random random) {
-    for (int round = 0; round < 12; round++) {
+    for (int round = 0; round < 30; round++) {
       if (random.nextInt(3) == 0) {
         cluster.run(Duration.ofMillis(random.nextInt(20_000)));
         restartMds();
       }
       cluster.run(Duration.ofSeconds(30));
       List<Reason> obstacles =
-          admin.reasons().stream().filter(reason -> OBSTACLES.contains(reason.code())).toList();
+          admin.reasons().stream()
+              .filter(reason -> !reason.code().equals("VOLUMES_DAMAGED"))
+              .toList();
       if (obstacles.isEmpty()) {
         return;
       }
-      follow(obstacles.getFirst());
+      obstacles.forEach(this::follow);
     }
     throw new AssertionError("the status leads nowhere: " + admin.reasons());
   }
@@ -191,13 +220,20 @@ final class DiskLossHistoriesTest {
       restartMds();
     } else if (remedy.contains("`kurve copyset recover")) {
       if (remedy.contains("`kurve disk remove")) {
-        disksIn(reason.text())
-            .forEach(disk -> cluster.await(cluster.mds.services().maintenance().removeDisk(disk)));
+        disksIn(reason.text()).forEach(this::remove);
       }
       recoverCopysets(Set.of());
     } else if (remedy.contains("start the missing chunkservers")) {
       admin.addDisk(Pool.DEFAULT, "", SLOTS);
+    } else if (remedy.contains("`kurve disk remove")) {
+      disksIn(reason.text()).forEach(this::remove);
+    } else {
+      POOL.matcher(remedy).results().forEach(pool -> admin.addDisk(pool.group(1), "", SLOTS));
     }
+  }
+
+  private void remove(ChunkserverId disk) {
+    cluster.await(cluster.mds.services().maintenance().removeDisk(disk));
   }
 
   /** After a refusal that names no copysets, the user reads the status again. */
