@@ -542,6 +542,6 @@ public final class Clusters {
                   report.write();
                 })
             .step();
-    return VolumeHosts.follow(reconciliation, Metaservers.follow(reconciliation.owned(), servers));
+    return VolumeHosts.follow(reconciliation, Metaservers.follow(reconciliation, servers));
   }
 }

@@ -72,7 +72,9 @@ public final class Metaservers {
       owned.of(PodDisruptionBudget.class, PodRole.METASERVER).forEach(owned::delete);
     } else if (keepsImage || (mdsSupports && mdsIsUpToDate())) {
       reconciliation.applyBudget(PodRole.METASERVER, count(), 1, true);
-      owned.apply(Deployment.class, wanted);
+      if (!waitForMds(reconciliation)) {
+        owned.apply(Deployment.class, wanted);
+      }
     }
     return Optional.of(state());
   }
@@ -111,7 +113,11 @@ public final class Metaservers {
    * @param servers the state of the other servers' roll
    * @return that, or else the state of the metaservers' roll
    */
-  static Finding follow(Owned owned, Finding servers) {
+  static Finding follow(Reconciliation reconciliation, Finding servers) {
+    Owned owned = reconciliation.owned();
+    if (servers.holds() && waitForMds(reconciliation)) {
+      return MdsPause.delays("the metaservers");
+    }
     if (!servers.holds()
         || owned.of(Deployment.class, PodRole.METASERVER).stream()
             .noneMatch(Metaservers::isRolling)) {
@@ -123,6 +129,15 @@ public final class Metaservers {
             + Verdicts.notReady(owned.of(Pod.class, PodRole.METASERVER))
                 .map(why -> "; " + why)
                 .orElse(""));
+  }
+
+  /** A change that may repair broken metaservers does not wait. */
+  private static boolean waitForMds(Reconciliation reconciliation) {
+    Owned owned = reconciliation.owned();
+    return owned.of(Pod.class, PodRole.METASERVER).stream().anyMatch(Pods::isReady)
+        && owned.of(Deployment.class, PodRole.METASERVER).stream().noneMatch(Metaservers::isRolling)
+        && owned.isOutdated(Deployment.class, reconciliation.manifests().metaservers())
+        && MdsPause.isDue(reconciliation);
   }
 
   private static boolean isRolling(Deployment deployment) {

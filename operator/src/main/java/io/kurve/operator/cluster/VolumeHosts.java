@@ -37,6 +37,9 @@ final class VolumeHosts {
    */
   static Finding follow(Reconciliation reconciliation, Finding servers) {
     List<Pod> pods = reconciliation.owned().of(Pod.class, PodRole.VOLUME_HOST);
+    if (set(reconciliation).filter(set -> waitsForMds(reconciliation, set, pods)).isPresent()) {
+      return servers.holds() ? MdsPause.delays("the volume hosts") : servers;
+    }
     if (set(reconciliation)
         .filter(set -> servers.holds() || needNotWait(reconciliation, set, pods))
         .isPresent()) {
@@ -49,6 +52,16 @@ final class VolumeHosts {
         Reason.Rolling,
         "the volume hosts are being replaced"
             + Verdicts.notReady(pods).map(why -> "; " + why).orElse(""));
+  }
+
+  /** A change that may repair broken hosts does not wait. */
+  private static boolean waitsForMds(Reconciliation reconciliation, DaemonSet set, List<Pod> pods) {
+    return !isRolling(set)
+        && pods.stream().anyMatch(Pods::isReady)
+        && reconciliation
+            .owned()
+            .isOutdated(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.VOLUME_HOST))
+        && MdsPause.isDue(reconciliation);
   }
 
   /** The roll may stand still: a way back to an image that works must not wait for it. */

@@ -201,6 +201,13 @@ public final class MetadataServers {
     return manifests.etcdPods().size() < reconciliation.spec().etcd().members();
   }
 
+  /** Whether etcd is to get more members, and has the nodes for them. */
+  public boolean canGrowEtcd() {
+    return isGrowing()
+        && new EtcdVolumes(reconciliation).eligibleNodes().size()
+            >= reconciliation.spec().etcd().members();
+  }
+
   /**
    * Adds one member once all members vote (rule 64). Otherwise takes a step of the roll, which a
    * member that fails to start may need.

@@ -66,6 +66,14 @@ public final class Owned {
     return all(kind).stream().filter(object -> name(object).equals(name)).findFirst();
   }
 
+  /** Whether the object exists, and was last applied from another manifest. */
+  public <T extends HasMetadata> boolean isOutdated(Class<T> kind, ObjectNode manifest) {
+    return named(kind, manifest.at("/metadata/name").asText())
+        .map(there -> there.getMetadata().getAnnotations().get(DIGEST))
+        .filter(applied -> !applied.equals(digest(manifest.toString())))
+        .isPresent();
+  }
+
   /** Server-side, unless it is as it was applied last. */
   public <T extends HasMetadata> void apply(Class<T> kind, ObjectNode manifest) {
     String name = manifest.at("/metadata/name").asText();

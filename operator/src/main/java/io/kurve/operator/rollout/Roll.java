@@ -70,7 +70,7 @@ public final class Roll {
         Stream.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)
             .flatMap(role -> reconciliation.owned().of(StatefulSet.class, role).stream())
             .toList();
-    sets.forEach(set -> sort(set, outdated, awaited));
+    sets.forEach(set -> sort(reconciliation.owned(), set, outdated, awaited));
     String left = Count.of(outdated.size(), "pod needs", "pods need") + " to be replaced; ";
     Optional<Pod> dead =
         outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
@@ -173,14 +173,22 @@ public final class Roll {
     return set.getMetadata().getGeneration() > 1 && !isSeen(set);
   }
 
-  private void sort(StatefulSet set, List<Pod> outdated, List<String> awaited) {
+  /** Whether all pods of the set match its template and are ready. */
+  public static boolean isComplete(Owned owned, StatefulSet set) {
+    List<Pod> outdated = new ArrayList<>();
+    List<String> awaited = new ArrayList<>();
+    sort(owned, set, outdated, awaited);
+    return outdated.isEmpty() && awaited.isEmpty();
+  }
+
+  private static void sort(Owned owned, StatefulSet set, List<Pod> outdated, List<String> awaited) {
     if (!isSeen(set)) {
       awaited.add("Kubernetes has not seen StatefulSet " + Owned.name(set) + " yet");
       return;
     }
     for (int i = 0; i < set.getSpec().getReplicas(); i++) {
       String name = Owned.name(set) + "-" + i;
-      Optional<Pod> pod = reconciliation.owned().named(Pod.class, name);
+      Optional<Pod> pod = owned.named(Pod.class, name);
       if (pod.isEmpty()) {
         awaited.add("pod " + name + " does not exist yet");
       } else if (!pod.get().isMarkedForDeletion()

@@ -1,5 +1,6 @@
 package io.kurve.operator.cluster;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Node;
@@ -168,6 +169,39 @@ class NodesApiTest extends WorldFixture {
     assertThat(world.pods(PodRole.MDS)).hasSize(3);
     assertThat(world.engine.poolReplicas).containsEntry("default", 3);
     assertThat(world.owned().all(PodDisruptionBudget.class)).hasSize(3);
+  }
+
+  @Test
+  void volumeHostsAndMetaserversRestartOnlyAfterEtcdHasGrownAndTheOnlyMdsIsBack() {
+    world.engine.serve(1, "files", Optional.empty());
+    world.apply("etcd: {members: 1}, mds: {replicas: 1},");
+    world.settle();
+    List<String> clients = clientUids();
+
+    world.broken = pod -> pod.endsWith("etcd-1") || pod.endsWith("mds-0");
+    world.change("{'etcd':{'members':3},'mds':{'replicas':3}}");
+    world.passes(4);
+    assertThat(world.pods(PodRole.ETCD)).hasSize(2);
+    assertThat(clientUids()).as("while etcd has two members").isEqualTo(clients);
+
+    world.broken = pod -> pod.endsWith("mds-0");
+    world.admin.resource(world.pods(PodRole.ETCD).getLast()).withGracePeriod(0).delete();
+    world.passes(12);
+    assertThat(world.pods(PodRole.MDS)).singleElement().matches(pod -> !Pods.isReady(pod));
+    assertThat(clientUids()).as("while the only MDS restarts").isEqualTo(clients);
+
+    world.broken = _ -> false;
+    world.admin.resource(world.pods(PodRole.MDS).getFirst()).withGracePeriod(0).delete();
+    world.settle();
+    assertThat(clientUids()).doesNotContainAnyElementsOf(clients);
+    assertThat(world.pods(PodRole.MDS)).hasSize(3);
+  }
+
+  private List<String> clientUids() {
+    return Stream.of(PodRole.VOLUME_HOST, PodRole.METASERVER)
+        .flatMap(role -> world.pods(role).stream())
+        .map(pod -> pod.getMetadata().getUid())
+        .toList();
   }
 
   private void plug(int node) {
