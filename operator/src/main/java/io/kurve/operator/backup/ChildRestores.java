@@ -6,25 +6,31 @@ import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The KurveRestores that a restore of namespaces has for its claims. Kubernetes deletes them with
  * it.
  */
-final class ChildRestores {
+final class ChildRestores implements RestorePorts.Resources {
   private static final int MAX_READABLE_CHARACTERS = 200;
   private static final int HASH_DIGITS = 8;
 
   private final OperatorContext context;
   private final KurveRestore parent;
-  private final Map<String, KurveRestore> byClaim = new HashMap<>();
+  private final Map<ClaimName, KurveRestore> byClaim = new HashMap<>();
 
   /**
    * @param restores all restores of single claims
@@ -38,59 +44,71 @@ final class ChildRestores {
                 .equals(Optional.of(parent.getMetadata().getUid())))
         .forEach(child ->
             byClaim.put(
-                BackupSearch.sourceNamespace(child) + "/" + child.getSpec().source().onlyClaim(),
+                new ClaimName(
+                    BackupSearch.sourceNamespace(child), child.getSpec().source().onlyClaim()),
                 child));
   }
 
-  Optional<KurveRestore> of(PlannedClaim claim) {
-    return Optional.ofNullable(byClaim.get(claim.title()));
+  @Override
+  public Optional<RestorePorts.Child> child(ClaimName claim) {
+    return Optional.ofNullable(byClaim.get(claim)).map(this::describe);
   }
 
-  Optional<RestoreTarget> targetOf(PlannedClaim claim) {
-    return of(claim).map(child -> RestoreTarget.of(child, context.namespace()));
+  private RestorePorts.Child describe(KurveRestore child) {
+    Optional<KurveRestore.Status> status = Optional.ofNullable(child.getStatus());
+    return new RestorePorts.Child(
+        Owned.name(child),
+        RestoreTarget.of(child, context.namespace()).volume(),
+        Restores.phaseOf(child),
+        status.map(KurveRestore.Status::taken).map(Instant::parse),
+        status.map(KurveRestore.Status::conditions).orElse(List.of()).stream()
+            .map(Condition::message)
+            .collect(Collectors.joining()));
   }
 
-  private String namespaceOf(PlannedClaim claim) {
+  Optional<RestoreTarget> targetOf(ClaimName claim) {
+    return Optional.ofNullable(byClaim.get(claim))
+        .map(child -> RestoreTarget.of(child, context.namespace()));
+  }
+
+  private String namespaceOf(ClaimName claim) {
     return Optional.ofNullable(parent.getSpec().target())
         .map(KurveRestore.Target::namespace)
-        .orElse(claim.namespace);
+        .orElse(claim.namespace());
   }
 
-  boolean hasCreated(PlannedClaim claim) {
-    return claim.phase == KurveRestore.Phase.Completed
-        || targetOf(claim)
-            .flatMap(target -> target.findClaim(context.client()).filter(target::owns))
-            .isPresent();
+  @Override
+  public Optional<RestorePorts.Claim> claim(ClaimName claim) {
+    return Optional.ofNullable(
+            context
+                .client()
+                .persistentVolumeClaims()
+                .inNamespace(namespaceOf(claim))
+                .withName(claim.name())
+                .get())
+        .map(ChildRestores::describe);
   }
 
-  /** Describes the first of these claims whose name another claim has taken. */
-  Optional<String> foreignClaim(List<PlannedClaim> claims) {
-    return claims.stream()
-        .flatMap(claim -> targetOf(claim).stream())
-        .filter(target ->
-            target.findClaim(context.client()).filter(found -> !target.owns(found)).isPresent())
-        .findFirst()
-        .map(target ->
-            "claim %s exists, and is never overwritten, so its group cannot be promoted — stop its application, and delete the claim"
-                .formatted(target.title()));
+  private static RestorePorts.Claim describe(PersistentVolumeClaim claim) {
+    return new RestorePorts.Claim(
+        claim.isMarkedForDeletion()
+            ? ""
+            : Objects.requireNonNullElse(claim.getSpec().getVolumeName(), ""),
+        "Bound".equals(claim.getStatus().getPhase()),
+        String.valueOf(claim.getSpec().getResources().getRequests().get("storage")));
   }
 
-  /** By whatever means. */
-  boolean isBound(PlannedClaim claim) {
-    PersistentVolumeClaim found =
-        context
-            .client()
-            .persistentVolumeClaims()
-            .inNamespace(namespaceOf(claim))
-            .withName(claim.name)
-            .get();
-    return found != null && "Bound".equals(found.getStatus().getPhase());
+  @Override
+  public void store(
+      Map<String, Finding> findings, Function<List<Condition>, KurveRestore.Status> status) {
+    Restores.write(context, parent, findings, status);
   }
 
   /**
    * Also creates the claim's namespace. The child waits until the parent's status has its backup.
    */
-  void create(PlannedClaim claim) {
+  @Override
+  public void createChild(ClaimName claim, Optional<String> volume) {
     KubernetesClient client = context.client();
     if (client.namespaces().withName(namespaceOf(claim)).get() == null) {
       Namespace namespace = new Namespace();
@@ -99,7 +117,7 @@ final class ChildRestores {
       client.resource(namespace).create();
     }
     String readable =
-        String.join("-", Owned.name(parent), claim.namespace, claim.name).replace('.', '-');
+        String.join("-", Owned.name(parent), claim.namespace(), claim.name()).replace('.', '-');
     String uid = parent.getMetadata().getUid();
     ObjectNode child = JsonNodeFactory.instance.objectNode();
     child
@@ -109,21 +127,21 @@ final class ChildRestores {
             "name",
             readable.substring(0, Math.min(readable.length(), MAX_READABLE_CHARACTERS))
                 + "-"
-                + Owned.digest(uid + claim.title()).substring(0, HASH_DIGITS))
+                + Owned.digest(uid + claim).substring(0, HASH_DIGITS))
         .putObject("labels")
         .put(RestoreTarget.PARENT, uid);
     child
         .withObject("/spec")
         .put("cluster", parent.getSpec().cluster())
         .put("objectStore", parent.getSpec().objectStore());
-    child.withObject("/spec/source").put("namespace", claim.namespace).put("claim", claim.name);
+    child.withObject("/spec/source").put("namespace", claim.namespace()).put("claim", claim.name());
     child.withObject("/spec/target").put("namespace", namespaceOf(claim));
-    claim.volume.ifPresent(
+    volume.ifPresent(
         name -> child.withObject("/metadata/annotations").put(RestoreTarget.VOLUME, name));
     KurveRestore wanted =
         client
             .getKubernetesSerialization()
             .convertValue(Ownership.setOwner(child, parent), KurveRestore.class);
-    byClaim.put(claim.title(), client.resource(wanted).create());
+    byClaim.put(claim, client.resource(wanted).create());
   }
 }

@@ -21,8 +21,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The Job that finds the claims of a restore's namespaces. A standby repeats it twice a minute. */
-record ClaimSearch(
-    OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs) {
+record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs)
+    implements RestorePorts.Searches {
   /** The status holds each backup's record up to twice, and an object may have about 1.5 MiB. */
   private static final int MAX_RECORD_BYTES = 500 << 10;
 
@@ -59,7 +59,8 @@ record ClaimSearch(
   /** The search is running, or has failed. */
   record NoListing(Outcome outcome) implements Result {}
 
-  Result poll() {
+  @Override
+  public Result poll() {
     // A promotion needs a search that has begun after the request.
     boolean isLast = restore.getSpec().promote() != null;
     String name =

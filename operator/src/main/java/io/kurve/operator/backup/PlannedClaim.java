@@ -60,6 +60,10 @@ final class PlannedClaim {
         bindable);
   }
 
+  ClaimName id() {
+    return new ClaimName(namespace, name);
+  }
+
   String title() {
     return namespace + "/" + name;
   }

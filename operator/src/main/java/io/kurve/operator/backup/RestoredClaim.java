@@ -35,7 +35,6 @@ import java.util.TreeMap;
 /** The claim and the PersistentVolume for one backup, as a provisioner would make them. */
 final class RestoredClaim {
   private static final String FS_TYPE = "csi.storage.k8s.io/fstype";
-  private static final int MAX_NAMED_CLAIMS = 10;
   private static final List<String> VOLUME_ATTRIBUTES = List.of("allowSharedBlock", "mkfsOptions");
 
   private final KubernetesClient client;
@@ -94,28 +93,6 @@ final class RestoredClaim {
     return wanted
         .filter(size -> Quantities.bytes(size) <= backup.sizeBytes())
         .orElse(backup.size());
-  }
-
-  /**
-   * What the message that invites the deployment adds. A claim may have grown after its last
-   * backup, which only its manifest knows.
-   */
-  static String remarkOnSizes(List<PersistentVolumeClaim> claims) {
-    List<String> pending =
-        claims.stream()
-            .filter(RestoreTarget::awaitsRestore)
-            .map(claim ->
-                "%s/%s (%s)"
-                    .formatted(
-                        claim.getMetadata().getNamespace(),
-                        Owned.name(claim),
-                        claim.getSpec().getResources().getRequests().get("storage")))
-            .toList();
-    return pending.isEmpty()
-        ? ""
-        : "; a Pending claim cannot grow, so if a manifest requests more than its claim, apply it once that claim is bound: "
-            + String.join(", ", pending.subList(0, Math.min(pending.size(), MAX_NAMED_CLAIMS)))
-            + (pending.size() > MAX_NAMED_CLAIMS ? ", and the others in status.claims" : "");
   }
 
   static Optional<String> givenSize(KurveRestore restore) {

@@ -1,5 +1,6 @@
 package io.kurve.operator.backup;
 
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.KurveException;
@@ -158,10 +159,23 @@ public final class Restores {
       refuseToTenant(restore, "have source.namespaces");
       return;
     }
+    ChildRestores children = new ChildRestores(context, restore, ofClaims);
+    Instant now = context.clock().instant();
     NamespaceRestore pass =
-        new NamespaceRestore(
-            context, restore, new ChildRestores(context, restore, ofClaims), jobStates);
-    withCluster(restore, pass::advance, pass::show);
+        new NamespaceRestore(restore, children, client.getKubernetesSerialization(), now);
+    withCluster(
+        restore,
+        cluster -> {
+          pass.advance(
+              new ClaimSearch(context, restore, cluster, jobStates),
+              new StandbyVolumes(restore, cluster, children, jobStates, now));
+          if (!isActive(restore)) {
+            cluster.owned().all(Job.class).stream()
+                .filter(job -> job.hasOwnerReferenceFor(restore))
+                .forEach(cluster.owned()::delete);
+          }
+        },
+        pass::show);
   }
 
   private void advance(

@@ -7,104 +7,104 @@ import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.backup.RestorePorts.Promotion;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The block volumes of a standby's claims, as one pass finds them. */
-final class StandbyVolumes {
+final class StandbyVolumes implements RestorePorts.Volumes {
+  private final KurveRestore restore;
   private final ClusterAccess cluster;
   private final ChildRestores children;
-  private final Map<PlannedClaim, List<StandbyPoint>> points = new HashMap<>();
+  private final Jobs jobs;
+  private final Instant now;
+  private final Map<ClaimName, List<StandbyPoint>> points = new HashMap<>();
+  private @Nullable List<Volume> active;
 
-  StandbyVolumes(ClusterAccess cluster, ChildRestores children) {
+  StandbyVolumes(
+      KurveRestore restore, ClusterAccess cluster, ChildRestores children, Jobs jobs, Instant now) {
+    this.restore = restore;
     this.cluster = cluster;
     this.children = children;
+    this.jobs = jobs;
+    this.now = now;
   }
 
-  void readPoints(Collection<PlannedClaim> claims) {
-    List<Volume> active =
-        Stages.await(cluster.engine().volumes().list()).stream()
-            .map(VolumeAdmin.VolumeUse::volume)
-            .filter(volume -> volume.state() == Volume.State.ACTIVE)
-            .toList();
-    for (PlannedClaim claim : claims) {
-      children
-          .targetOf(claim)
-          .flatMap(target -> active.stream().filter(target::isStandby).findFirst())
-          .ifPresent(volume ->
-              points.put(claim, StandbyPoint.list(cluster.engine().snapshots(), volume.id())));
-    }
+  @Override
+  public List<Instant> points(ClaimName claim) {
+    return pointsOf(claim).stream().map(StandbyPoint::taken).toList();
   }
 
-  /** The Job must have succeeded too, because a fenced run deletes its point again. */
-  boolean hasPoint(PlannedClaim claim, Instant taken) {
-    return children
-            .of(claim)
-            .map(KurveRestore::getStatus)
-            .filter(status -> status.phase() == KurveRestore.Phase.Standby)
-            .map(KurveRestore.Status::taken)
-            .map(Instant::parse)
-            .equals(Optional.of(taken))
-        && points.getOrDefault(claim, List.of()).stream()
-            .anyMatch(point -> point.taken().equals(taken));
+  private List<StandbyPoint> pointsOf(ClaimName claim) {
+    return points.computeIfAbsent(
+        claim,
+        _ ->
+            children
+                .targetOf(claim)
+                .flatMap(target -> activeVolumes().stream().filter(target::isStandby).findFirst())
+                .map(volume -> StandbyPoint.list(cluster.engine().snapshots(), volume.id()))
+                .orElse(List.of()));
   }
 
-  /** Only after the status has stored which group is applied. */
-  void deleteOldPoints() {
-    points.forEach((claim, own) ->
-        own.stream()
-            .filter(point -> !claim.needsPoint(point.taken(), own.getLast().taken()))
-            .forEach(point ->
-                Stages.await(cluster.engine().snapshots().deleteSnapshot(point.snapshot().id()))));
+  private List<Volume> activeVolumes() {
+    if (active == null) {
+      active =
+          Stages.await(cluster.engine().volumes().list()).stream()
+              .map(VolumeAdmin.VolumeUse::volume)
+              .filter(volume -> volume.state() == Volume.State.ACTIVE)
+              .toList();
+    }
+    return active;
   }
 
-  /**
-   * Takes the promotion of one group a step further, and returns its problem. The Job needs no
-   * slot.
-   */
-  Optional<String> promote(KurveRestore restore, List<PlannedClaim> group, Jobs jobs, Instant now) {
-    List<PlannedClaim> waiting = group.stream().filter(claim -> !claim.bindable).toList();
-    if (group.stream().anyMatch(PlannedClaim::isBehind)) {
-      return Optional.empty();
+  @Override
+  public void deletePoint(ClaimName claim, Instant point) {
+    pointsOf(claim).stream()
+        .filter(one -> one.taken().equals(point))
+        .forEach(
+            one -> Stages.await(cluster.engine().snapshots().deleteSnapshot(one.snapshot().id())));
+  }
+
+  @Override
+  public Promotion promotion(String group) {
+    Job job = cluster.owned().named(Job.class, jobName(group)).orElse(null);
+    if (job == null) {
+      return new Promotion.NotStarted();
     }
-    // Otherwise a pod could start on this group's data and another claim's together (rule R9).
-    if (!waiting.stream().allMatch(children::hasCreated)) {
-      return children.foreignClaim(waiting);
+    if (!Jobs.hasEnded(job)) {
+      return new Promotion.Running();
     }
-    waiting.forEach(claim -> claim.bindable = claim.wanted.orElseThrow().kind().isShared());
-    List<PlannedClaim> blocks = waiting.stream().filter(claim -> !claim.bindable).toList();
-    if (blocks.isEmpty()) {
-      return Optional.empty();
+    if (Jobs.hasSucceeded(job)) {
+      return new Promotion.Succeeded();
     }
-    FoundBackup first = blocks.getFirst().wanted.orElseThrow();
-    String name = "promote-" + Owned.digest(restore.getMetadata().getUid() + first.group());
-    Optional<Job> job = cluster.owned().named(Job.class, name);
-    if (job.isEmpty()) {
-      List<RestoreTarget> targets =
-          blocks.stream().map(claim -> children.targetOf(claim).orElseThrow()).toList();
-      // The promotion fences these Jobs, so it need not wait for a pod on a dead node.
-      targets.forEach(target -> target.jobsIn(cluster).forEach(jobs::stop));
-      ObjectNode manifest =
-          cluster
-              .jobs()
-              .job(
-                  Commands.promote(
-                      targets.stream().map(RestoreTarget::volume).toList(), first.taken()));
-      manifest.withObject("/metadata").put("name", name);
-      cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
-    } else if (Jobs.hasSucceeded(job.get())) {
-      blocks.forEach(claim -> claim.bindable = true);
-    } else if (Jobs.hasEnded(job.get())) {
-      String failure = jobs.failure(job.get());
-      job.filter(failed -> Jobs.isSpent(failed, now)).ifPresent(cluster.owned()::delete);
-      return Optional.of(failure);
+    Promotion failed = new Promotion.Failed(jobs.failure(job));
+    if (Jobs.isSpent(job, now)) {
+      cluster.owned().delete(job);
     }
-    return Optional.empty();
+    return failed;
+  }
+
+  /** The Job needs no slot. */
+  @Override
+  public void startPromotion(String group, String taken, List<ClaimName> claims) {
+    List<RestoreTarget> targets =
+        claims.stream().map(claim -> children.targetOf(claim).orElseThrow()).toList();
+    // The promotion fences these Jobs, so it need not wait for a pod on a dead node.
+    targets.forEach(target -> target.jobsIn(cluster).forEach(jobs::stop));
+    ObjectNode manifest =
+        cluster
+            .jobs()
+            .job(Commands.promote(targets.stream().map(RestoreTarget::volume).toList(), taken));
+    manifest.withObject("/metadata").put("name", jobName(group));
+    cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
+  }
+
+  private String jobName(String group) {
+    return "promote-" + Owned.digest(restore.getMetadata().getUid() + group);
   }
 }
