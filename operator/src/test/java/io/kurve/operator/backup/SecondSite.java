@@ -1,0 +1,369 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.backup.RestorePorts.Promotion;
+import io.kurve.operator.backup.RestoreStep.Outcome;
+import io.kurve.operator.kubernetes.Finding;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A model of Kubernetes, the Jobs and the volumes around the real {@link NamespaceRestore}. The
+ * children are models too, and take their tasks from the stored status.
+ */
+final class SecondSite
+    implements RestorePorts.Resources, RestorePorts.Volumes, RestorePorts.Searches {
+
+  /** What the model reports to its checks. */
+  interface Observer {
+    void promoting(List<FoundBackup> backups);
+
+    void bound(ClaimName claim, FoundBackup backup);
+
+    void startedEmpty(ClaimName claim);
+
+    void listed(List<ClaimSearch.Found> claims);
+
+    void violated(String rule);
+  }
+
+  /** Ends the operator in the middle of a pass. */
+  private static final class Killed extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
+  private record PromotionJob(Instant taken, List<String> volumes, Promotion state) {}
+
+  private record SearchJob(boolean isLast, ClaimSearch.@Nullable Result result) {}
+
+  private static final String BUCKET_IS_DOWN = "the bucket is unreachable";
+
+  final KurveRestore restore;
+  final SortedMap<ClaimName, RestorePorts.Child> children = new TreeMap<>();
+  final SortedMap<ClaimName, RestorePorts.Claim> claims = new TreeMap<>();
+
+  /** Claims whose copies fail, as in a full pool. */
+  final Set<ClaimName> stalled = new HashSet<>();
+
+  BooleanSupplier killsOperator = () -> false;
+
+  private final FirstSite first;
+  private final KubernetesSerialization json;
+  private final Observer observer;
+  private final Map<String, NavigableMap<Instant, FoundBackup>> points = new TreeMap<>();
+  private final Map<String, FoundBackup> promoted = new TreeMap<>();
+  private final Map<String, PromotionJob> promotions = new TreeMap<>();
+  private @Nullable SearchJob search;
+  private int names;
+
+  SecondSite(
+      KurveRestore restore, FirstSite first, KubernetesSerialization json, Observer observer) {
+    this.restore = restore;
+    this.first = first;
+    this.json = json;
+    this.observer = observer;
+  }
+
+  /**
+   * One pass of the operator, and whatever else happens until the next.
+   *
+   * @param advances whether a child or a Job takes a step
+   */
+  void pass(BooleanSupplier advances) {
+    try {
+      if (Restores.isActive(restore)) {
+        new NamespaceRestore(restore, this, json, Instant.EPOCH).advance(this, this);
+      }
+    } catch (Killed _) {
+      return;
+    }
+    List.copyOf(children.keySet()).stream()
+        .filter(_ -> advances.getAsBoolean())
+        .forEach(this::advanceChild);
+    promotions.replaceAll((_, job) -> advances.getAsBoolean() ? finish(job) : job);
+    if (advances.getAsBoolean()) {
+      finishSearch();
+    }
+    Set<String> used = new HashSet<>(NamespaceRestore.volumesBeingPromoted(restore));
+    children.values().forEach(child -> used.add(child.volume()));
+    points.keySet().retainAll(used);
+    promoted.keySet().retainAll(used);
+  }
+
+  /** The operator can die before and after each change. */
+  private void change(Runnable change) {
+    if (killsOperator.getAsBoolean()) {
+      throw new Killed();
+    }
+    change.run();
+    if (killsOperator.getAsBoolean()) {
+      throw new Killed();
+    }
+  }
+
+  /** An application creates its claim if the claim is missing, and the provisioner serves it. */
+  void deploy(ClaimName name) {
+    RestorePorts.Claim claim = claims.computeIfAbsent(name, _ -> new RestorePorts.Claim("", false, "1Gi"));
+    if (claim.volume().isEmpty()) {
+      claims.put(name, new RestorePorts.Claim("empty", true, "1Gi"));
+      observer.startedEmpty(name);
+    }
+  }
+
+  private void advanceChild(ClaimName claim) {
+    RestorePorts.Child child = Objects.requireNonNull(children.get(claim));
+    if (child.phase() == Phase.Completed || child.phase() == Phase.Failed) {
+      return;
+    }
+    String volume = takeOver(claim).orElse(child.volume());
+    RestoreTask task =
+        NamespaceRestore.taskOf(
+            restore,
+            new KurveRestore.Source(claim.name(), claim.namespace(), null, null, null, null, null),
+            json);
+    Outcome outcome = run(task, claim, volume);
+    Optional<Instant> taken =
+        task instanceof RestoreTask.Follow(FoundBackup backup, _)
+                && outcome.phase() == Phase.Standby
+            ? Optional.of(backup.time())
+            : child.taken();
+    children.put(
+        claim,
+        new RestorePorts.Child(
+            child.name(), volume, outcome.phase(), taken, outcome.finding().message()));
+  }
+
+  /** As {@link RestoreLeftovers#takeOverClaim}. */
+  private Optional<String> takeOver(ClaimName claim) {
+    String own = Objects.requireNonNull(children.get(claim)).volume();
+    return claim(claim)
+        .map(RestorePorts.Claim::volume)
+        .filter(RestoreTarget::isVolumeName)
+        .filter(left -> !isBound(claim) && !hasData(left) && !hasData(own));
+  }
+
+  private boolean hasData(String volume) {
+    return points.containsKey(volume) || promoted.containsKey(volume);
+  }
+
+  boolean isBound(ClaimName claim) {
+    return claim(claim).filter(RestorePorts.Claim::isBound).isPresent();
+  }
+
+  private Outcome run(RestoreTask task, ClaimName claim, String volume) {
+    if (task instanceof RestoreTask.Hold(String cause)) {
+      return Outcome.standby(cause);
+    }
+    RestorePorts.Claim found =
+        claims.computeIfAbsent(claim, _ -> new RestorePorts.Claim(volume, false, "1Gi"));
+    boolean isOwn = found.volume().equals(volume);
+    Outcome foreign =
+        Outcome.waiting("claim " + claim + " exists, and is never overwritten — delete it");
+    return switch (task) {
+      case RestoreTask.Search _, RestoreTask.Hold _ -> throw new AssertionError(task);
+      case RestoreTask.CreateClaim _ -> isOwn ? Outcome.restoring("waiting") : foreign;
+      case RestoreTask.AwaitPromotion _ -> Outcome.standby("being promoted");
+      case RestoreTask.Follow(FoundBackup backup, _) ->
+          !isOwn && !found.isBound() && RestoreTarget.isVolumeName(found.volume())
+              ? Outcome.restoring("waiting for the old volume to go")
+              : follow(claim, volume, backup);
+      case RestoreTask.Copy(FoundBackup backup) ->
+          !isOwn
+              ? foreign
+              : copyObstacle(claim, backup)
+                  .map(Outcome::failed)
+                  .orElseGet(() -> bind(claim, volume, backup));
+      case RestoreTask.Bind _ -> {
+        FoundBackup content = promoted.get(volume);
+        if (content == null) {
+          observer.violated("R9: claim " + claim + " is to bind a volume that is not promoted");
+          yield Outcome.waiting("the volume is lost");
+        }
+        yield isOwn ? bind(claim, volume, content) : foreign;
+      }
+    };
+  }
+
+  private Optional<String> copyObstacle(ClaimName claim, FoundBackup backup) {
+    if (!first.isBucketUp) {
+      return Optional.of(BUCKET_IS_DOWN);
+    }
+    if (stalled.contains(claim)) {
+      return Optional.of("the pool is full");
+    }
+    return Optional.of("the bucket has no backup " + backup.name())
+        .filter(_ -> !first.has(backup.id()));
+  }
+
+  private Outcome follow(ClaimName claim, String volume, FoundBackup backup) {
+    if (promoted.containsKey(volume)) {
+      observer.violated("R10: claim " + claim + " is to follow after its promotion");
+    }
+    if (backup.kind().isShared()
+        || points.getOrDefault(volume, new TreeMap<>()).containsKey(backup.time())) {
+      return Outcome.standby("applied");
+    }
+    Optional<String> obstacle = copyObstacle(claim, backup);
+    if (obstacle.isPresent()) {
+      return Outcome.waiting(obstacle.get());
+    }
+    NavigableMap<Instant, FoundBackup> own = points.computeIfAbsent(volume, _ -> new TreeMap<>());
+    if (own.values().stream()
+        .anyMatch(
+            old -> !old.origin().equals(backup.origin()) || old.time().isAfter(backup.time()))) {
+      return Outcome.waiting("the backup is older, or of another volume");
+    }
+    own.put(backup.time(), backup);
+    return Outcome.restoring("applying");
+  }
+
+  private Outcome bind(ClaimName claim, String volume, FoundBackup content) {
+    claims.put(claim, new RestorePorts.Claim(volume, true, "1Gi"));
+    observer.bound(claim, content);
+    return new Outcome(Phase.Completed, Finding.good("bound"));
+  }
+
+  @Override
+  public Optional<RestorePorts.Child> child(ClaimName claim) {
+    return Optional.ofNullable(children.get(claim));
+  }
+
+  @Override
+  public void createChild(ClaimName claim, Optional<String> volume) {
+    change(() ->
+        children.put(
+            claim,
+            new RestorePorts.Child(
+                "site-" + claim.namespace() + "-" + claim.name(),
+                volume.orElse("restore-%032x".formatted(++names)),
+                Phase.Restoring,
+                Optional.empty(),
+                "")));
+  }
+
+  @Override
+  public Optional<RestorePorts.Claim> claim(ClaimName claim) {
+    return Optional.ofNullable(claims.get(claim));
+  }
+
+  @Override
+  public void store(
+      Map<String, Finding> findings, Function<List<Condition>, KurveRestore.Status> status) {
+    List<Condition> conditions = new ArrayList<>();
+    new TreeMap<>(findings)
+        .forEach((type, one) ->
+            conditions.add(
+                new Condition(
+                    type, one.holds() ? "True" : "False", one.reason(), one.message(), 1, "")));
+    change(() -> {
+      restore.setStatus(status.apply(conditions));
+      if (search != null && search.result() instanceof ClaimSearch.Listing listing) {
+        observer.listed(listing.claims());
+      }
+    });
+  }
+
+  private NavigableMap<Instant, FoundBackup> pointsOf(ClaimName claim) {
+    return child(claim).map(child -> points.get(child.volume())).orElse(new TreeMap<>());
+  }
+
+  @Override
+  public List<Instant> points(ClaimName claim) {
+    return List.copyOf(pointsOf(claim).keySet());
+  }
+
+  @Override
+  public void deletePoint(ClaimName claim, Instant point) {
+    change(() -> pointsOf(claim).remove(point));
+  }
+
+  @Override
+  public Promotion promotion(String group) {
+    PromotionJob job = promotions.get(group);
+    return job == null ? new Promotion.NotStarted() : job.state();
+  }
+
+  @Override
+  public void startPromotion(String group, String taken, List<ClaimName> members) {
+    Instant time = Instant.parse(taken);
+    change(() -> {
+      List<FoundBackup> backups =
+          members.stream()
+              .map(claim -> pointsOf(claim).get(time))
+              .filter(Objects::nonNull)
+              .toList();
+      if (backups.size() < members.size()) {
+        observer.violated("R7: one of " + members + " has no data of " + taken);
+      } else {
+        observer.promoting(backups);
+      }
+      promotions.put(
+          group,
+          new PromotionJob(
+              time,
+              members.stream().map(claim -> child(claim).orElseThrow().volume()).toList(),
+              new Promotion.Running()));
+    });
+  }
+
+  private PromotionJob finish(PromotionJob job) {
+    if (!(job.state() instanceof Promotion.Running)) {
+      return job;
+    }
+    if (!job.volumes().stream()
+        .allMatch(one -> points.getOrDefault(one, new TreeMap<>()).containsKey(job.taken()))) {
+      observer.violated("R7: a volume has lost its data during the promotion");
+      return new PromotionJob(job.taken(), job.volumes(), new Promotion.Failed("no such instant"));
+    }
+    for (String volume : job.volumes()) {
+      FoundBackup content = Objects.requireNonNull(points.remove(volume)).get(job.taken());
+      promoted.put(volume, Objects.requireNonNull(content));
+    }
+    return new PromotionJob(job.taken(), job.volumes(), new Promotion.Succeeded());
+  }
+
+  @Override
+  public ClaimSearch.Result poll() {
+    boolean isLast = restore.getSpec().promote() != null;
+    if (search == null || search.isLast() != isLast) {
+      change(() -> search = new SearchJob(isLast, null));
+    }
+    return Optional.ofNullable(search)
+        .map(SearchJob::result)
+        .orElse(new ClaimSearch.NoListing(Outcome.restoring("looking for backups")));
+  }
+
+  private void finishSearch() {
+    if (search == null || search.result() != null) {
+      return;
+    }
+    search =
+        new SearchJob(
+            search.isLast(),
+            first.isBucketUp
+                ? new ClaimSearch.Listing(first.list(), List.of())
+                : new ClaimSearch.NoListing(Outcome.failed(BUCKET_IS_DOWN)));
+  }
+
+  /** The pause between two searches has passed. */
+  void repeatSearch() {
+    if (search != null && search.result() != null) {
+      search = null;
+    }
+  }
+}

@@ -1,0 +1,430 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.api.KurveRestore.Promote;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One seed's history of two sites, and the checks on it.
+ *
+ * <pre>
+ *   both sites change ─► the user promotes, or restores ─► more faults ─► the faults stop
+ *                                                          ─► the user does what the status says
+ * </pre>
+ */
+final class TwoSitesHistory implements SecondSite.Observer {
+  private static final List<String> NAMESPACES = List.of("shop", "blog");
+  private static final List<String> CLAIMS = List.of("data-0", "data-1", "wal");
+  private static final int MAX_USER_STEPS = 40;
+
+  private final Random random;
+  private final boolean isStandby;
+  private final FirstSite first;
+  private final SecondSite second;
+  private final List<String> events = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
+
+  /** The claims that a search has shown to the restore. */
+  private final Set<ClaimName> listed = new TreeSet<>();
+
+  /** The claims whose data the user has knowingly given up. */
+  private final Set<ClaimName> givenUp = new HashSet<>();
+
+  private final Set<ClaimName> deletedChildren = new HashSet<>();
+
+  /** The backups that were unavailable when the user asked for the promotion. */
+  private final Set<String> goneBeforePromotion = new HashSet<>();
+
+  private final Set<String> sharedBackups = new HashSet<>();
+  private final SortedMap<ClaimName, FoundBackup> restored = new TreeMap<>();
+  private boolean hasRestore;
+  private boolean isFirstSiteLost;
+  private boolean isBucketLost;
+
+  TwoSitesHistory(long seed, KubernetesSerialization json) {
+    random = new Random(seed * 0x9E3779B97F4A7C15L);
+    isStandby = random.nextInt(4) > 0;
+    Set<String> grouped = random.nextBoolean() ? Set.of("shop") : Set.of("shop", "blog");
+    first = new FirstSite(grouped);
+    KurveRestore restore = new KurveRestore();
+    restore.setMetadata(new ObjectMeta());
+    restore.getMetadata().setNamespace("kurve-system");
+    restore.getMetadata().setName("site");
+    restore.getMetadata().setUid("uid");
+    restore.getMetadata().setAnnotations(new HashMap<>());
+    restore.setSpec(spec(null));
+    second = new SecondSite(restore, first, json, this);
+    events.add(
+        (isStandby ? "a standby" : "a restore") + ", with groups in " + new TreeSet<>(grouped));
+  }
+
+  private KurveRestore.Spec spec(@Nullable Promote promote) {
+    return new KurveRestore.Spec(
+        "kurve",
+        "offsite",
+        null,
+        new KurveRestore.Source(null, null, null, null, NAMESPACES, null, null),
+        null,
+        isStandby ? new KurveRestore.Standby("15m") : null,
+        promote);
+  }
+
+  List<String> events() {
+    return events;
+  }
+
+  /** Returns the violations. */
+  List<String> run() {
+    second.killsOperator = () -> random.nextInt(25) == 0 && note("the operator restarts");
+    for (int claim = 0; claim < 3; claim++) {
+      createClaim(anyClaim());
+    }
+    NAMESPACES.forEach(this::backUp);
+    hasRestore = isStandby;
+    steps(5 + random.nextInt(40));
+    isFirstSiteLost = random.nextInt(3) > 0 && note("the first site is lost");
+    if (isStandby && random.nextInt(3) == 0) {
+      loseBucket();
+    }
+    hasRestore = true;
+    if (isStandby) {
+      promote(random.nextInt(3) == 0 ? Promote.Newest : Promote.Now);
+    }
+    steps(random.nextInt(12));
+    note("the faults stop");
+    second.killsOperator = () -> false;
+    second.stalled.clear();
+    first.isBucketUp = !isBucketLost;
+    findWayOut();
+    return violations;
+  }
+
+  private boolean note(String event) {
+    return events.add(event);
+  }
+
+  private <T> T any(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  private ClaimName anyClaim() {
+    return new ClaimName(random.nextInt(4) == 0 ? "blog" : "shop", any(CLAIMS));
+  }
+
+  private void steps(int count) {
+    for (int step = 0; step < count; step++) {
+      if (!isFirstSiteLost) {
+        changeFirstSite(anyClaim());
+      }
+      if (hasRestore) {
+        changeSecondSite(anyClaim());
+        for (int pass = random.nextInt(5); pass > 0; pass--) {
+          second.pass(() -> random.nextInt(4) > 0);
+          noteStatus();
+        }
+        second.repeatSearch();
+      }
+    }
+  }
+
+  private void changeFirstSite(ClaimName claim) {
+    switch (random.nextInt(24)) {
+      case 0, 1 -> {
+        if (!first.claims().contains(claim) || random.nextInt(3) == 0) {
+          createClaim(claim);
+        }
+      }
+      case 2 -> {
+        note("first site: grow " + claim);
+        first.grow(claim);
+      }
+      case 3 -> {
+        note("first site: delete " + claim);
+        first.delete(claim);
+      }
+      case 4 -> {
+        note("first site: the namespace goes, and only " + claim + " is in it for the next run");
+        first.claims().stream()
+            .filter(other -> other.namespace().equals(claim.namespace()))
+            .forEach(first::delete);
+        createClaim(claim);
+      }
+      case 5 -> {
+        if (random.nextInt(3) == 0) {
+          note("first site: delete the newest backup of " + claim);
+          first.deleteNewestBackup(claim);
+        }
+      }
+      default -> backUp(claim.namespace());
+    }
+  }
+
+  private void createClaim(ClaimName claim) {
+    boolean isShared = random.nextInt(4) == 0;
+    note("first site: create " + (isShared ? "shared " : "") + claim);
+    first.create(claim, isShared);
+  }
+
+  private void backUp(String namespace) {
+    note("first site: back up " + namespace);
+    for (FoundBackup pruned :
+        first.backUp(namespace, () -> random.nextInt(10) == 0 && note("  one backup fails"))) {
+      if (entries().anyMatch(entry -> needs(entry, pruned))) {
+        violated("lease: backup " + pruned.id() + " is pruned while the restore needs it");
+      }
+    }
+    first.claims().stream()
+        .flatMap(claim -> first.backupsOf(claim).stream())
+        .filter(backup -> backup.kind().isShared())
+        .forEach(backup -> sharedBackups.add(backup.id()));
+  }
+
+  private boolean needs(KurveRestore.ClaimEntry entry, FoundBackup backup) {
+    String id = "\"id\":\"" + backup.id() + "\"";
+    boolean isWanted = entry.wanted() != null && entry.wanted().contains(id);
+    boolean isApplied = entry.applied() != null && entry.applied().contains(id);
+    return entry.phase() != Phase.Completed
+        && entry.wanted() != null
+        && (backup.kind().isShared() ? isWanted || isApplied : isWanted && !isApplied);
+  }
+
+  private void changeSecondSite(ClaimName claim) {
+    switch (random.nextInt(30)) {
+      case 0, 1, 2, 3 -> {
+        if (mayDeploy()) {
+          note("second site: deploy " + claim);
+          second.deploy(claim);
+        }
+      }
+      case 4 -> deleteChild(claim);
+      case 5 -> deleteClaim(claim);
+      case 6 -> {
+        note("second site: delete namespace " + claim.namespace());
+        CLAIMS.forEach(name -> deleteClaim(new ClaimName(claim.namespace(), name)));
+      }
+      case 7, 8 -> {
+        note("second site: the copies of " + claim + " fail");
+        second.stalled.add(claim);
+      }
+      case 9 -> {
+        note("the bucket is down");
+        first.isBucketUp = false;
+      }
+      case 10, 11, 12, 13 -> {
+        note("the bucket and the copies recover");
+        first.isBucketUp = !isBucketLost;
+        second.stalled.clear();
+      }
+      case 14 -> {
+        if (random.nextInt(10) == 0) {
+          loseBucket();
+        }
+      }
+      case 15, 16 -> obey();
+      default -> {}
+    }
+  }
+
+  /** As the manual says. */
+  private boolean mayDeploy() {
+    return isStandby
+        ? entries().findAny().isPresent()
+        : condition("ClaimsCreated").filter(Condition::holds).isPresent();
+  }
+
+  private void loseBucket() {
+    note("the bucket is lost");
+    isBucketLost = true;
+    first.isBucketUp = false;
+  }
+
+  private void promote(Promote request) {
+    note("user: promote " + request);
+    sharedBackups.stream()
+        .filter(id -> isBucketLost || !first.has(id))
+        .forEach(goneBeforePromotion::add);
+    second.restore.setSpec(spec(request));
+  }
+
+  private void deleteChild(ClaimName claim) {
+    if (second.children.remove(claim) != null) {
+      note("user: delete the KurveRestore of " + claim);
+      deletedChildren.add(claim);
+    }
+  }
+
+  /** Deleting a claim gives its data up only if the claim is restored, or is left out for good. */
+  private void deleteClaim(ClaimName claim) {
+    if (second.claims.remove(claim) != null) {
+      note("user: delete claim " + claim);
+      if (restored.containsKey(claim)
+          || (!isFollowing()
+              && entryOf(claim).filter(entry -> entry.wanted() == null).isPresent())) {
+        givenUp.add(claim);
+      }
+    }
+  }
+
+  private boolean isFollowing() {
+    return isStandby && status().map(KurveRestore.Status::promotionStarted).isEmpty();
+  }
+
+  private Optional<KurveRestore.Status> status() {
+    return Optional.ofNullable(second.restore.getStatus());
+  }
+
+  private Stream<KurveRestore.ClaimEntry> entries() {
+    return status().map(KurveRestore.Status::claims).orElse(List.of()).stream();
+  }
+
+  private Optional<KurveRestore.ClaimEntry> entryOf(ClaimName claim) {
+    return entries()
+        .filter(entry -> claim.equals(new ClaimName(entry.namespace(), entry.name())))
+        .findFirst();
+  }
+
+  private Optional<Condition> condition(String type) {
+    return status().map(KurveRestore.Status::conditions).orElse(List.of()).stream()
+        .filter(condition -> condition.type().equals(type))
+        .findFirst();
+  }
+
+  private String message() {
+    return condition(Condition.READY).map(Condition::message).orElse("");
+  }
+
+  private void noteStatus() {
+    String line = "    status: " + Restores.phaseOf(second.restore) + ", " + message();
+    if (!events.reversed().stream()
+        .filter(event -> event.startsWith("    status"))
+        .findFirst()
+        .equals(Optional.of(line))) {
+      note(line);
+    }
+  }
+
+  private void settle() {
+    second.repeatSearch();
+    for (int pass = 0; pass < 12; pass++) {
+      second.pass(() -> true);
+      noteStatus();
+      if (pass == 3) {
+        second.repeatSearch();
+      }
+    }
+  }
+
+  private void findWayOut() {
+    for (int step = 0; step < MAX_USER_STEPS; step++) {
+      settle();
+      if (!obey()) {
+        break;
+      }
+    }
+    if (entries().findAny().isEmpty() && message().matches(".*(unreachable|has no backup).*")) {
+      return; // Nothing has reached the second site, and the status says why.
+    }
+    if (Restores.phaseOf(second.restore) != Phase.Completed) {
+      violated("way out: the restore stays at: " + message());
+      return;
+    }
+    for (ClaimName claim : listed) {
+      second.deploy(claim);
+      if (!second.isBound(claim)) {
+        violated("way out: claim " + claim + " never gets a volume");
+      }
+    }
+  }
+
+  /** Takes the step that the status names, and returns whether there is one. */
+  private boolean obey() {
+    Matcher failed = Pattern.compile("restore site-(\\w+)-(\\S+) has failed").matcher(message());
+    Matcher foreign = Pattern.compile("claim (\\w+)/(\\S+) exists, and").matcher(message());
+    if (failed.find()) {
+      deleteChild(new ClaimName(failed.group(1), failed.group(2)));
+    } else if (foreign.find()) {
+      deleteClaim(new ClaimName(foreign.group(1), foreign.group(2)));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  @Override
+  public void promoting(List<FoundBackup> backups) {
+    note("  the operator promotes " + backups.stream().map(FoundBackup::id).toList());
+    first
+        .groupOf(backups.getFirst())
+        .forEach((claim, member) -> {
+          boolean comes =
+              member.kind().isShared()
+                  ? !goneBeforePromotion.contains(member.id())
+                  : backups.stream().anyMatch(one -> one.id().equals(member.id()));
+          if (!comes && !givenUp.contains(claim) && !hasLeftAtBothSites(claim)) {
+            violated("whole group: the group is promoted without " + claim);
+          }
+        });
+  }
+
+  /** The user has deleted the claim's data here, and the newest group lacks the claim. */
+  private boolean hasLeftAtBothSites(ClaimName claim) {
+    return deletedChildren.contains(claim)
+        && entryOf(claim).filter(entry -> entry.phase() != Phase.Skipped).isEmpty();
+  }
+
+  @Override
+  public void bound(ClaimName claim, FoundBackup backup) {
+    note("  claim " + claim + " is bound to " + backup.id());
+    restored.put(claim, backup);
+    if (!FirstSite.claimOf(backup).equals(claim)) {
+      violated("R1: claim " + claim + " has another claim's data");
+    }
+    if (backup.isGrouped()
+        && restored.values().stream()
+            .anyMatch(other ->
+                other.series().equals(backup.series()) && !other.group().equals(backup.group()))) {
+      violated("R1: the claims of " + claim.namespace() + " have different instants");
+    }
+  }
+
+  @Override
+  public void startedEmpty(ClaimName claim) {
+    note("  claim " + claim + " starts empty");
+    // A backup that no search has found is given up by the promotion, or came after the restore.
+    boolean hasBackup = isFollowing() ? !first.backupsOf(claim).isEmpty() : listed.contains(claim);
+    if (hasBackup && !givenUp.contains(claim)) {
+      violated("empty volume: claim " + claim + " has a backup");
+    }
+  }
+
+  @Override
+  public void listed(List<ClaimSearch.Found> claims) {
+    claims.stream()
+        .map(found -> new ClaimName(found.namespace(), found.name()))
+        .filter(claim -> entryOf(claim).isPresent())
+        .forEach(listed::add);
+  }
+
+  @Override
+  public void violated(String rule) {
+    note("VIOLATED " + rule);
+    violations.add(rule);
+  }
+}
