@@ -1,5 +1,6 @@
 package io.kurve.csi.call;
 
+import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.fsprotocol.net.MetaserverAccess;
 import io.kurve.linux.loop.SyncWorker;
 import io.kurve.protocol.control.ClusterContact;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Clusters from a folder with a {@link ClusterContact} for each, named after it: a Secret that the
  * operator keeps, and the kubelet brings up to date. A cluster with object stores also has the file
  * {@code .NAME.object-stores}, with lines {@code STORE URL}. The controller's folder has the file
- * {@code .NAME.admin} for a cluster with TLS, which replaces the contact of the role node.
+ * {@code .NAME.admin} for a cluster with TLS, which replaces the contact of the role node, and the
+ * file of {@link ClaimHolds}.
  */
 public final class ClusterFolder implements Clusters {
 
@@ -68,6 +70,15 @@ public final class ClusterFolder implements Clusters {
     }
     all.sort(Comparator.comparing(cluster -> cluster.id().toString()));
     return all;
+  }
+
+  @Override
+  public ClaimHolds holds() throws IOException {
+    try {
+      return ClaimHolds.parse(Files.readString(folder.resolve(ClaimHolds.FILE)));
+    } catch (NoSuchFileException none) {
+      return ClaimHolds.NONE;
+    }
   }
 
   /** Starts syncing this node's volumes before snapshots, for each cluster that is new. */

@@ -2,6 +2,7 @@ package io.kurve.csi.call;
 
 import io.grpc.Status;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.StorageHandle;
 import java.io.IOException;
@@ -13,6 +14,11 @@ public interface Clusters {
 
   /** By id. */
   List<Cluster> all() throws IOException;
+
+  /** The claims that wait for a restore. */
+  default ClaimHolds holds() throws IOException {
+    return ClaimHolds.NONE;
+  }
 
   default Cluster of(StorageHandle handle) throws IOException {
     return owning(handle.cluster(), "volume " + handle);

@@ -84,6 +84,7 @@ final class Creations {
         LimitParameters.of(request.getParametersMap(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
+    ReservedClaims.refuseHeld(clusters.holds(), cluster.name(), request);
     ReservedClaims.refuse(cluster.provisioning(), request.getParametersMap());
     Creations creation = new Creations(cluster, request, parameters, uses);
     Optional<Volume> existing =

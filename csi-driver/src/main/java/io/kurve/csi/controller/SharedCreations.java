@@ -58,6 +58,7 @@ final class SharedCreations {
     LimitParameters.refuseForFileSystem(request.getName(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
+    ReservedClaims.refuseHeld(clusters.holds(), cluster.name(), request);
     ReservedClaims.refuse(cluster.provisioning(), request.getParametersMap());
     NewFileSystem wanted =
         new NewFileSystem(
