@@ -48,13 +48,15 @@ public final class FileSystemBackups implements StoredBackups {
       Optional<MasterKeyName> masterKey,
       boolean earlyReplies) {}
 
+  static final String METADATA_FOLDER = Repository.FOLDER + "file-systems/metadata/";
+
   private final Repository metadata;
   private final Repository data;
   private final DataParts parts;
   private final Backups backups;
 
   public FileSystemBackups(Repository repository) {
-    this.metadata = repository.at(Repository.FOLDER + "file-systems/metadata/");
+    this.metadata = repository.at(METADATA_FOLDER);
     this.data = repository.at(Repository.FOLDER + "file-systems/data/");
     this.parts = new DataParts(metadata, data);
     this.backups = new Backups(metadata, parts);

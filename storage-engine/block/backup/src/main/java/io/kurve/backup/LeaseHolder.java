@@ -12,7 +12,7 @@ import java.util.Optional;
  * restore must also work with read-only keys, and from a bucket that is full.
  */
 final class LeaseHolder implements AutoCloseable {
-  private static final Duration RENEWAL = Duration.ofMinutes(15);
+  static final Duration RENEWAL = Duration.ofMinutes(15);
 
   private final Repository repository;
   private final Leases leases;

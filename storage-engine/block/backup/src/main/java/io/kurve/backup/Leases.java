@@ -47,6 +47,14 @@ final class Leases {
     return open(under(prefix(holder, backup)));
   }
 
+  /** The holder's leases on all backups. */
+  List<Lease> heldBy(String holder) {
+    String part = "." + digest(holder) + ".";
+    return open(under(folder)).stream()
+        .filter(lease -> lease.key().endsWith(part + lease.id()))
+        .toList();
+  }
+
   /** Sorts after the earlier leases, so a listing that misses those finds the new one. */
   Lease add(String holder, Catalog.Entry backup, List<Lease> earlier) {
     BackupId id = repository.newId(earlier.stream().map(Lease::id));
@@ -103,11 +111,10 @@ final class Leases {
   }
 
   private String prefix(String holder, Catalog.Entry backup) {
-    return "%s%s/%s.%s."
-        .formatted(
-            folder,
-            backup.name().volume(),
-            backup.id(),
-            Sha256.hex(holder.getBytes(StandardCharsets.UTF_8)).substring(0, HOLDER_DIGITS));
+    return "%s%s/%s.%s.".formatted(folder, backup.name().volume(), backup.id(), digest(holder));
+  }
+
+  private static String digest(String holder) {
+    return Sha256.hex(holder.getBytes(StandardCharsets.UTF_8)).substring(0, HOLDER_DIGITS);
   }
 }

@@ -5,6 +5,8 @@ import io.kurve.backup.Backups;
 import io.kurve.backup.Chronology;
 import io.kurve.backup.ClaimBackups;
 import io.kurve.backup.FileSystemBackups;
+import io.kurve.backup.Repository;
+import io.kurve.backup.RestoreLeases;
 import io.kurve.backup.StoredBackups;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.NamespacePatterns;
@@ -18,6 +20,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -75,7 +79,10 @@ final class BackupClaimsCommand implements Callable<Integer> {
     }
   }
 
-  record ClaimsView(List<ClaimView> claims, List<String> warnings) {}
+  /**
+   * @param missing the ids in {@code KURVE_NEEDED_BACKUPS} that no complete backup has
+   */
+  record ClaimsView(List<ClaimView> claims, List<String> warnings, List<String> missing) {}
 
   @Override
   public Integer call() throws IOException {
@@ -85,23 +92,46 @@ final class BackupClaimsCommand implements Callable<Integer> {
       throw invalid.get();
     }
     Map<String, String> wanted = labels.labels();
-    List<ClaimBackups.Candidate> all = new ArrayList<>();
-    List<String> problems = new ArrayList<>();
     try (BackupStore store = options.openToRead()) {
-      for (StoredBackups kind :
-          List.of(new Backups(store.repository()), new FileSystemBackups(store.repository()))) {
-        for (Backup backup : kind.list(Optional.empty(), Map.of())) {
-          ClaimBackups.Candidate candidate =
-              new ClaimBackups.Candidate(backup, kind instanceof FileSystemBackups);
-          // A backup without a description could be of any claim.
-          if (backup.description().isEmpty()) {
-            problemOf(backup).ifPresent(problems::add);
-          } else if (backup.hasLabels(wanted) && isOfSource(candidate)) {
-            all.add(candidate);
-          }
+      ClaimsView view = search(store.repository(), patterns, wanted);
+      if (!options.output.json()) {
+        view.warnings().forEach(warning -> session.console().progress("warning: " + warning));
+      }
+      session.print(options.output, view, () -> table(view.claims()));
+    }
+    return 0;
+  }
+
+  private ClaimsView search(
+      Repository repository, NamespacePatterns patterns, Map<String, String> wanted) {
+    Optional<RestoreLeases> leases =
+        Optional.ofNullable(System.getenv("KURVE_LEASE_HOLDER"))
+            .map(holder ->
+                new RestoreLeases(
+                    repository, holder, new TransferProgress(session.console(), "leasing")));
+    Set<String> missing =
+        new TreeSet<>(List.of(System.getenv().getOrDefault("KURVE_NEEDED_BACKUPS", "").split(",")));
+    missing.remove("");
+    List<ClaimBackups.Candidate> all = new ArrayList<>();
+    List<ClaimBackups.Candidate> needed = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
+    for (StoredBackups kind : List.of(new Backups(repository), new FileSystemBackups(repository))) {
+      for (Backup backup : kind.list(Optional.empty(), Map.of())) {
+        ClaimBackups.Candidate candidate =
+            new ClaimBackups.Candidate(backup, kind instanceof FileSystemBackups);
+        if (backup.state() == Backup.State.COMPLETE && missing.remove(backup.id().value())) {
+          needed.add(candidate);
+        }
+        // A backup without a description could be of any claim.
+        if (backup.description().isEmpty()) {
+          problemOf(backup).ifPresent(problems::add);
+        } else if (backup.hasLabels(wanted) && isOfSource(candidate)) {
+          all.add(candidate);
         }
       }
     }
+    // Before the choice, which can fail.
+    leases.ifPresent(own -> own.hold(needed));
     List<ClaimBackups.Candidate> selected =
         all.stream().filter(one -> patterns.matches(one.namespace())).toList();
     List<ClaimBackups.Candidate> inTime = selected.stream().filter(this::isInTime).toList();
@@ -118,14 +148,14 @@ final class BackupClaimsCommand implements Callable<Integer> {
                     all.stream().filter(this::isInTime).toList(), patterns))
             .flatMap(List::stream)
             .toList();
-    List<ClaimView> claims =
-        (asOf == null ? ClaimBackups.choose(inTime, chronology) : ClaimBackups.choose(inTime))
-            .stream().map(ClaimView::of).toList();
-    if (!options.output.json()) {
-      warnings.forEach(warning -> session.console().progress("warning: " + warning));
-    }
-    session.print(options.output, new ClaimsView(claims, warnings), () -> table(claims));
-    return 0;
+    List<ClaimBackups.Choice> choices =
+        asOf == null ? ClaimBackups.choose(inTime, chronology) : ClaimBackups.choose(inTime);
+    leases.ifPresent(own -> {
+      own.hold(choices.stream().flatMap(choice -> choice.backup().stream()).toList());
+      own.endOthers();
+    });
+    return new ClaimsView(
+        choices.stream().map(ClaimView::of).toList(), warnings, List.copyOf(missing));
   }
 
   private static Optional<String> problemOf(Backup backup) {
