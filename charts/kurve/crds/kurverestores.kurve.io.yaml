@@ -180,7 +180,8 @@ spec:
                       type: "string"
                     bindable:
                       description: "Whether the rest of the claim's group allows it\
-                        \ to be bound."
+                        \ to be bound. A claim that is not restored may get an empty\
+                        \ volume once its Pending claim is deleted."
                       type: "boolean"
                     found:
                       description: "When a search first found the claim."

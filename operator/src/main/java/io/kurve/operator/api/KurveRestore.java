@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveRestore.Status>
     implements Namespaced {
 
+  /** The condition of a standby that is false while something holds up a promotion. */
+  public static final String PROMOTABLE = "Promotable";
+
   private static final long serialVersionUID = 1;
 
   private static final String OTHER_NAMESPACE =
@@ -203,7 +206,8 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           boolean replaced,
       @JsonPropertyDescription("The block volume that is being promoted.") @Nullable String volume,
-      @JsonPropertyDescription("Whether the rest of the claim's group allows it to be bound.")
+      @JsonPropertyDescription(
+              "Whether the rest of the claim's group allows it to be bound. A claim that is not restored may get an empty volume once its Pending claim is deleted.")
           @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           boolean bindable) {}
 }

@@ -2,8 +2,6 @@ package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.fabric8.kubernetes.api.model.Namespace;
-import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.api.Condition;
@@ -31,6 +29,9 @@ final class ChildRestores implements RestorePorts.Resources {
   private final OperatorContext context;
   private final KurveRestore parent;
   private final Map<ClaimName, KurveRestore> byClaim = new HashMap<>();
+
+  /** One pass sees each claim in one state. */
+  private final Map<ClaimName, Optional<RestorePorts.Claim>> claims = new HashMap<>();
 
   /**
    * @param restores all restores of single claims
@@ -71,22 +72,20 @@ final class ChildRestores implements RestorePorts.Resources {
         .map(child -> RestoreTarget.of(child, context.namespace()));
   }
 
-  private String namespaceOf(ClaimName claim) {
-    return Optional.ofNullable(parent.getSpec().target())
-        .map(KurveRestore.Target::namespace)
-        .orElse(claim.namespace());
-  }
-
   @Override
   public Optional<RestorePorts.Claim> claim(ClaimName claim) {
-    return Optional.ofNullable(
-            context
-                .client()
-                .persistentVolumeClaims()
-                .inNamespace(namespaceOf(claim))
-                .withName(claim.name())
-                .get())
-        .map(ChildRestores::describe);
+    ClaimName target = new UserSteps(parent).target(claim);
+    return claims.computeIfAbsent(
+        claim,
+        _ ->
+            Optional.ofNullable(
+                    context
+                        .client()
+                        .persistentVolumeClaims()
+                        .inNamespace(target.namespace())
+                        .withName(target.name())
+                        .get())
+                .map(ChildRestores::describe));
   }
 
   private static RestorePorts.Claim describe(PersistentVolumeClaim claim) {
@@ -104,18 +103,9 @@ final class ChildRestores implements RestorePorts.Resources {
     Restores.write(context, parent, findings, status);
   }
 
-  /**
-   * Also creates the claim's namespace. The child waits until the parent's status has its backup.
-   */
   @Override
   public void createChild(ClaimName claim, Optional<String> volume) {
     KubernetesClient client = context.client();
-    if (client.namespaces().withName(namespaceOf(claim)).get() == null) {
-      Namespace namespace = new Namespace();
-      namespace.setMetadata(new ObjectMeta());
-      namespace.getMetadata().setName(namespaceOf(claim));
-      client.resource(namespace).create();
-    }
     String readable =
         String.join("-", Owned.name(parent), claim.namespace(), claim.name()).replace('.', '-');
     String uid = parent.getMetadata().getUid();
@@ -135,7 +125,9 @@ final class ChildRestores implements RestorePorts.Resources {
         .put("cluster", parent.getSpec().cluster())
         .put("objectStore", parent.getSpec().objectStore());
     child.withObject("/spec/source").put("namespace", claim.namespace()).put("claim", claim.name());
-    child.withObject("/spec/target").put("namespace", namespaceOf(claim));
+    child
+        .withObject("/spec/target")
+        .put("namespace", new UserSteps(parent).target(claim).namespace());
     volume.ifPresent(
         name -> child.withObject("/metadata/annotations").put(RestoreTarget.VOLUME, name));
     KurveRestore wanted =

@@ -2,6 +2,8 @@ package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -10,6 +12,7 @@ import io.kurve.core.metadata.BackupDates;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.backup.RestoreStep.Outcome;
 import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.JobManifests.Command;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
@@ -18,9 +21,13 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** The Job that finds the claims of a restore's namespaces. A standby repeats it twice a minute. */
+/**
+ * The Job that finds the claims of a restore's namespaces, and leases their backups. A standby
+ * repeats the Job twice a minute.
+ */
 record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs)
     implements RestorePorts.Searches {
   /** The status holds each backup's record up to twice, and an object may have about 1.5 MiB. */
@@ -30,6 +37,9 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
   private static final Duration MAX_DURATION = Duration.ofMinutes(15);
 
   private static final Duration MAX_START_TIME = Duration.ofMinutes(1);
+
+  /** How long a result stays if no newer one is wanted. Leases last six hours. */
+  private static final Duration LEASE_RENEWAL = Duration.ofMinutes(30);
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -46,32 +56,67 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
           .map(one -> one.as(sharedFileSystem ? BackupKind.FILE_SYSTEM : BackupKind.VOLUME));
     }
 
-    boolean isSkipped() {
-      return state.equals("skipped");
+    ClaimName claim() {
+      return new ClaimName(namespace, name);
+    }
+
+    /** The claim's state if no backup is chosen. */
+    PlannedState withoutBackup() {
+      return state.equals("skipped")
+          ? new PlannedState.Skipped(Optional.empty(), false)
+          : new PlannedState.NoBackup(false);
     }
   }
 
   sealed interface Result {}
 
+  /**
+   * @param missing the ids of the needed backups that are deleted or damaged. An older image
+   *     reports none.
+   */
   @JsonIgnoreProperties(ignoreUnknown = true)
-  record Listing(List<Found> claims, List<String> warnings) implements Result {}
+  record Listing(
+      List<Found> claims,
+      List<String> warnings,
+      @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missing)
+      implements Result {
+    Optional<String> warning() {
+      return warnings.stream()
+          .findFirst()
+          .map(first ->
+              warnings.size() == 1
+                  ? first
+                  : first + "; `kurve backup claims` lists " + (warnings.size() - 1) + " more");
+    }
+  }
 
   /** The search is running, or has failed. */
   record NoListing(Outcome outcome) implements Result {}
 
   @Override
-  public Result poll() {
-    // A promotion needs a search that has begun after the request.
-    boolean isLast = restore.getSpec().promote() != null;
+  public Result poll(RestoreMode mode, SortedSet<String> needed) {
+    return Outcome.attempt(() -> run(mode, needed), NoListing::new);
+  }
+
+  private Result run(RestoreMode mode, SortedSet<String> needed) {
     String name =
-        (isLast ? "last-search-" : "search-") + Owned.digest(restore.getMetadata().getUid());
+        switch (mode) {
+              case RestoreMode.Searching _, RestoreMode.Restoring _ -> "search-";
+              case RestoreMode.Following following ->
+                  following.request().isEmpty() ? "search-" : "last-search-";
+              case RestoreMode.Promoting _ -> "check-";
+            }
+            + Owned.digest(restore.getMetadata().getUid());
     Optional<Job> job = cluster.owned().named(Job.class, name);
     if (job.isEmpty()) {
       Commands commands =
           Commands.of(cluster, cluster.backupStore(restore.getSpec().objectStore()), null);
-      ObjectNode manifest = cluster.jobs().job(search(commands));
+      ObjectNode manifest = cluster.jobs().job(search(commands, mode));
       manifest.withObject("/metadata").put("name", name);
       manifest.withObject("/spec").put("activeDeadlineSeconds", MAX_DURATION.toSeconds());
+      // Not options, which a cluster's older image would refuse.
+      JobManifests.addVariable(manifest, "KURVE_LEASE_HOLDER", restore.getMetadata().getUid());
+      JobManifests.addVariable(manifest, "KURVE_NEEDED_BACKUPS", String.join(",", needed));
       cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
     }
     if (job.filter(Jobs::hasEnded).isEmpty()) {
@@ -86,20 +131,31 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
         Jobs.hasSucceeded(job.get())
             ? parse(jobs.output(job.get()))
             : new NoListing(Outcome.failed(jobs.failure(job.get())));
-    if (Jobs.isSpent(job.get(), context.clock().instant())
-        && !(isLast
-            && result instanceof Listing
-            && Restores.phaseOf(restore) != KurveRestore.Phase.Waiting)) {
+    Instant now = context.clock().instant();
+    if (result instanceof Listing listing && isFinal(listing, mode)
+        ? Jobs.created(job.get()).plus(LEASE_RENEWAL).isBefore(now)
+        : Jobs.isSpent(job.get(), now)) {
       cluster.owned().delete(job.get());
     }
     return result;
   }
 
+  /** Whether the restore can do with this listing, so that only its leases need another search. */
+  private boolean isFinal(Listing listing, RestoreMode mode) {
+    return switch (mode) {
+      case RestoreMode.Searching _, RestoreMode.Restoring _ -> true;
+      case RestoreMode.Following following ->
+          following.request().isPresent()
+              && Restores.phaseOf(restore) != KurveRestore.Phase.Waiting;
+      case RestoreMode.Promoting _ -> listing.missing().isEmpty();
+    };
+  }
+
   /** A standby that applied a backup from the future would refuse all later ones. */
-  private Command search(Commands commands) {
+  private Command search(Commands commands, RestoreMode mode) {
     KurveRestore.Spec spec = restore.getSpec();
     Command search = commands.findClaims(spec.source());
-    return spec.standby() != null && spec.promote() == null && spec.source().asOf() == null
+    return mode.equals(new RestoreMode.Following(Optional.empty())) && spec.source().asOf() == null
         ? search.with(
             "--as-of="
                 + context

@@ -7,6 +7,7 @@ import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.operator.kubernetes.Quantities;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,6 +34,8 @@ record FoundBackup(
     @JsonProperty("listed_as") @Nullable BackupKind listedAs,
     @Nullable String cluster) {
 
+  private static final String MISSING = "missing";
+
   /** The command's whole output. */
   @JsonIgnoreProperties(ignoreUnknown = true)
   record Listing(@JsonAlias("recovery_points") List<FoundBackup> backups) {}
@@ -41,6 +44,40 @@ record FoundBackup(
 
     return new FoundBackup(
         id, name, state, problem, keyId, taken, sizeBytes, fileSystem, labels, kind, cluster);
+  }
+
+  /** A standby's note that its last search has not found the backup in a usable state. */
+  boolean isMissing() {
+    return state.equals(MISSING);
+  }
+
+  FoundBackup withMissing(boolean isMissing) {
+    return isMissing == isMissing() ? this : with(isMissing ? MISSING : "complete", labels);
+  }
+
+  /** For a group that goes on without some of its members. */
+  FoundBackup withGroupSize(int size) {
+    if (!isGrouped()) {
+      return this;
+    }
+    Map<String, String> changed = new LinkedHashMap<>(labels);
+    changed.put(BackupLabelKeys.GROUP_SIZE, String.valueOf(size));
+    return with(state, changed);
+  }
+
+  private FoundBackup with(String newState, Map<String, String> newLabels) {
+    return new FoundBackup(
+        id,
+        name,
+        newState,
+        problem,
+        keyId,
+        taken,
+        sizeBytes,
+        fileSystem,
+        newLabels,
+        listedAs,
+        cluster);
   }
 
   Instant time() {

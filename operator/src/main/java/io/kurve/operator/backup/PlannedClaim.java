@@ -1,90 +1,129 @@
 package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
-import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.KurveRestore.ClaimEntry;
 import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.backup.PlannedState.Applied;
+import io.kurve.operator.backup.PlannedState.Bound;
+import io.kurve.operator.backup.PlannedState.Copying;
+import io.kurve.operator.backup.PlannedState.Current;
+import io.kurve.operator.backup.PlannedState.FirstCopy;
+import io.kurve.operator.backup.PlannedState.LeftOut;
+import io.kurve.operator.backup.PlannedState.NoBackup;
+import io.kurve.operator.backup.PlannedState.Promoted;
+import io.kurve.operator.backup.PlannedState.Promoting;
+import io.kurve.operator.backup.PlannedState.Queued;
+import io.kurve.operator.backup.PlannedState.Reserving;
+import io.kurve.operator.backup.PlannedState.Skipped;
+import io.kurve.operator.backup.PlannedState.Updating;
 import java.time.Instant;
 import java.util.Optional;
 
-/** One entry of a restore's {@code status.claims}, while a pass changes it. */
-final class PlannedClaim {
-  final String namespace;
-  final String name;
-  private final String found;
-  Phase phase = Phase.Restoring;
+/**
+ * One entry of a restore's {@code status.claims}. Only this class maps the stored fields to states.
+ *
+ * @param found when a search first listed the claim
+ */
+record PlannedClaim(ClaimName name, String found, PlannedState state) {
 
-  /** Empty if the claim is skipped, or has no complete backup. */
-  Optional<FoundBackup> wanted = Optional.empty();
-
-  /** Of a standby: the backup of the last group that all its members have applied. */
-  Optional<FoundBackup> applied = Optional.empty();
-
-  /** Stored, because the claims of the newer group can leave the plan again. */
-  boolean replaced;
-
-  /** Present from the promotion on, when the volume must outlive its child. */
-  Optional<String> volume = Optional.empty();
-
-  /** No other claim has the name of a member. A standby's block volumes are also promoted. */
-  boolean bindable;
-
-  PlannedClaim(String namespace, String name, String found) {
-    this.namespace = namespace;
-    this.name = name;
-    this.found = found;
+  static PlannedClaim of(ClaimEntry entry, RestoreMode mode, KubernetesSerialization json) {
+    Optional<Applied> applied =
+        Optional.ofNullable(entry.applied())
+            .map(text -> new Applied(json.unmarshal(text, FoundBackup.class), entry.replaced()));
+    return new PlannedClaim(
+        new ClaimName(entry.namespace(), entry.name()),
+        entry.found(),
+        entry.wanted() == null
+            ? withoutBackup(entry, applied)
+            : withBackup(entry, mode, json.unmarshal(entry.wanted(), FoundBackup.class), applied));
   }
 
-  PlannedClaim(KurveRestore.ClaimEntry entry, KubernetesSerialization json) {
-    this(entry.namespace(), entry.name(), entry.found());
-    phase = entry.phase();
-    wanted =
-        Optional.ofNullable(entry.wanted()).map(text -> json.unmarshal(text, FoundBackup.class));
-    applied =
-        Optional.ofNullable(entry.applied()).map(text -> json.unmarshal(text, FoundBackup.class));
-    replaced = entry.replaced();
-    volume = Optional.ofNullable(entry.volume());
-    bindable = entry.bindable();
+  private static PlannedState withoutBackup(ClaimEntry entry, Optional<Applied> applied) {
+    return switch (entry.phase()) {
+      case Skipped -> new Skipped(applied, entry.bindable());
+      case Failed -> new NoBackup(entry.bindable());
+      case Waiting, Restoring, Standby, Completed -> new Queued();
+    };
   }
 
-  KurveRestore.ClaimEntry entry(KubernetesSerialization json, boolean isStandby) {
-    return new KurveRestore.ClaimEntry(
-        namespace,
-        name,
-        phase,
-        (isStandby ? applied : wanted).map(FoundBackup::taken).orElse(null),
+  private static PlannedState withBackup(
+      ClaimEntry entry, RestoreMode mode, FoundBackup wanted, Optional<Applied> applied) {
+    Optional<String> volume = Optional.ofNullable(entry.volume());
+    if (entry.phase() == Phase.Completed) {
+      return new Bound(wanted, volume);
+    }
+    if (!mode.isStandby()) {
+      return entry.bindable() ? new Copying(wanted) : new Reserving(wanted);
+    }
+    PlannedState following = following(wanted, applied);
+    if (mode instanceof RestoreMode.Promoting && following instanceof Current(FoundBackup backup)) {
+      return entry.bindable() ? new Promoted(backup, volume) : new Promoting(backup, volume);
+    }
+    return following;
+  }
+
+  /** The state of a standby's claim that wants this backup. */
+  static PlannedState following(FoundBackup wanted, Optional<Applied> applied) {
+    return applied
+        .<PlannedState>map(data ->
+            data.backup().id().equals(wanted.id())
+                ? new Current(data.backup())
+                : new Updating(wanted, data))
+        .orElse(new FirstCopy(wanted));
+  }
+
+  /**
+   * @param childPhase is shown while the child works on a backup
+   */
+  ClaimEntry entry(RestoreMode mode, Phase childPhase, KubernetesSerialization json) {
+    Optional<Applied> applied = state.applied().filter(_ -> mode.isStandby());
+    return new ClaimEntry(
+        name.namespace(),
+        name.name(),
+        switch (state) {
+          case Queued _ -> Phase.Restoring;
+          case Skipped _ -> Phase.Skipped;
+          case NoBackup _ -> Phase.Failed;
+          case Bound _ -> Phase.Completed;
+          case Reserving _,
+              Copying _,
+              FirstCopy _,
+              Updating _,
+              Current _,
+              Promoting _,
+              Promoted _ ->
+              childPhase;
+        },
+        (mode.isStandby() ? applied.map(Applied::backup) : state.wanted())
+            .map(FoundBackup::taken)
+            .orElse(null),
         found,
-        wanted.map(json::asJson).orElse(null),
-        applied.map(json::asJson).orElse(null),
-        replaced,
-        volume.orElse(null),
-        bindable);
+        state.wanted().map(json::asJson).orElse(null),
+        applied.map(Applied::backup).map(json::asJson).orElse(null),
+        applied.filter(Applied::isReplaced).isPresent(),
+        state.volume().orElse(null),
+        switch (state) {
+          case Copying _, Promoted _, Bound _ -> true;
+          case LeftOut left -> left.isGuarded();
+          case Reserving _, Queued _, FirstCopy _, Updating _, Current _, Promoting _ -> false;
+        });
   }
 
-  ClaimName id() {
-    return new ClaimName(namespace, name);
+  PlannedClaim in(PlannedState next) {
+    return new PlannedClaim(name, found, next);
   }
 
-  String title() {
-    return namespace + "/" + name;
+  Optional<FoundBackup> wanted() {
+    return state.wanted();
   }
 
-  boolean is(ClaimSearch.Found listed) {
-    return namespace.equals(listed.namespace()) && name.equals(listed.name());
+  Optional<FoundBackup> applied() {
+    return state.applied().map(Applied::backup);
   }
 
-  /** The claim has left its group. Its data stays. */
-  void skip() {
-    wanted = Optional.empty();
-    phase = Phase.Skipped;
-  }
-
-  void recordApplied() {
-    applied = wanted;
-    replaced = false;
-  }
-
-  boolean isBehind() {
-    return wanted.isPresent() && !wanted.equals(applied);
+  /** Whether the claim's data stays in the object store until the promotion. */
+  boolean isShared() {
+    return wanted().or(this::applied).filter(backup -> backup.kind().isShared()).isPresent();
   }
 
   /**
@@ -92,24 +131,30 @@ final class PlannedClaim {
    * R7).
    */
   boolean needsPoint(Instant point, Instant newest) {
-    return point.equals(newest) || applied.map(FoundBackup::time).equals(Optional.of(point));
+    return point.equals(newest) || applied().map(FoundBackup::time).equals(Optional.of(point));
   }
 
-  RestoreTask task(boolean isStandby, boolean isPromoting) {
-    if (wanted.isEmpty()) {
-      return new RestoreTask.Hold(
-          "claim " + title() + " is in no complete group, and stays Pending");
-    }
-    FoundBackup backup = wanted.get();
-    if (!isStandby) {
-      return bindable ? new RestoreTask.Copy(backup) : new RestoreTask.CreateClaim(backup);
-    }
-    if (!isPromoting || isBehind()) {
-      return new RestoreTask.Follow(backup, applied.isEmpty());
-    }
-    if (!bindable) {
-      return new RestoreTask.AwaitPromotion(backup);
-    }
-    return backup.kind().isShared() ? new RestoreTask.Copy(backup) : new RestoreTask.Bind(backup);
+  /**
+   * @param target the claim's name in this cluster
+   */
+  RestoreTask task(ClaimName target) {
+    return switch (state) {
+      case Reserving one -> new RestoreTask.CreateClaim(one.backup());
+      case Copying one -> new RestoreTask.Copy(one.backup());
+      case FirstCopy one -> new RestoreTask.Follow(one.backup(), true);
+      case Updating _, Current _ -> new RestoreTask.Follow(wanted().orElseThrow(), false);
+      case Promoting _ -> new RestoreTask.AwaitPromotion(wanted().orElseThrow());
+      case Promoted _ ->
+          isShared()
+              ? new RestoreTask.Copy(wanted().orElseThrow())
+              : new RestoreTask.Bind(wanted().orElseThrow());
+      case Bound _ -> new RestoreTask.Hold("claim " + target + " was restored");
+      case LeftOut left when left.isGuarded() ->
+          new RestoreTask.Hold(
+              "claim %s is not restored — to let its application start empty, run %s"
+                  .formatted(target, UserSteps.deleteClaim(target)));
+      case Queued _, LeftOut _ ->
+          new RestoreTask.Hold("claim " + target + " is in no complete group, and stays Pending");
+    };
   }
 }

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.function.Function;
 
 /**
@@ -44,6 +45,24 @@ final class RestorePorts {
 
     Optional<Claim> claim(ClaimName claim);
 
+    default Phase phaseOf(ClaimName claim) {
+      return child(claim).map(Child::phase).orElse(Phase.Restoring);
+    }
+
+    /** Whether the claim exists, and names the volume of its child. */
+    default boolean hasCreated(ClaimName name) {
+      return child(name)
+          .flatMap(child -> claim(name).filter(claim -> claim.volume().equals(child.volume())))
+          .isPresent();
+    }
+
+    /** Whether the claim is Pending for the volume of any restore. */
+    default boolean isReserved(ClaimName name) {
+      return claim(name)
+          .filter(claim -> !claim.isBound() && RestoreTarget.isVolumeName(claim.volume()))
+          .isPresent();
+    }
+
     /** Afterwards the restore has the new status. A failure leaves the old status. */
     void store(
         Map<String, Finding> findings, Function<List<Condition>, KurveRestore.Status> status);
@@ -75,7 +94,12 @@ final class RestorePorts {
 
   /** The searches in the object store. */
   interface Searches {
-    /** Starts a search if one is due, and returns the state of the current one. */
-    ClaimSearch.Result poll();
+    /**
+     * Starts a search if one is due, and returns the state of the current one. A promotion gets
+     * only searches that began after its request, and then after its start.
+     *
+     * @param needed the ids of the backups that a new search leases, besides those that it chooses
+     */
+    ClaimSearch.Result poll(RestoreMode mode, SortedSet<String> needed);
   }
 }

@@ -1,6 +1,8 @@
 package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.Namespace;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -77,13 +80,26 @@ final class RestoreStep {
 
     /** Turns an obstacle that the step throws into the phase Waiting. */
     static Outcome of(Supplier<Outcome> step) {
+      return attempt(step, obstacle -> obstacle);
+    }
+
+    /** The same for a step with another result. */
+    static <T> T attempt(Supplier<T> step, Function<Outcome, T> ifBlocked) {
       try {
         return step.get();
       } catch (KurveException e) {
-        return waiting(e.oneLine());
+        return ifBlocked.apply(waiting(e.oneLine()));
       } catch (KubernetesClientException e) {
-        return waiting("Kubernetes refused a request: " + Refusals.textOf(e));
+        return ifBlocked.apply(waiting("Kubernetes refused a request: " + Refusals.textOf(e)));
       }
+    }
+
+    /** Adds a sentence to the message. */
+    Outcome and(String text) {
+      return new Outcome(
+          phase,
+          new Finding(finding.holds(), finding.reason(), finding.message() + "; " + text),
+          progress);
     }
 
     /** For a standby, whose data a final failure would delete. */
@@ -252,22 +268,40 @@ final class RestoreStep {
    * It waits for an earlier restore's claim, because it can take that over only without data.
    */
   private void offerClaim(RestoredClaim wanted) {
-    if (target.findClaim(client).map(RestoreTarget::awaitsRestore).orElse(true)) {
+    if (target
+        .findClaim(client)
+        .map(claim -> RestoreTarget.awaitsRestore(claim) || wanted.canAdopt(claim))
+        .orElse(true)) {
       var _ = requireClaim(wanted);
     }
+  }
+
+  private boolean isChild() {
+    return RestoreTarget.parentOf(restore, context.namespace()).isPresent();
+  }
+
+  /** Only a restore of namespaces creates namespaces. */
+  private void requireNamespace() {
+    if (client.namespaces().withName(target.namespace()).get() != null) {
+      return;
+    }
+    if (!isChild()) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND, "there is no namespace " + target.namespace(), "create it");
+    }
+    Namespace namespace = new Namespace();
+    namespace.setMetadata(new ObjectMeta());
+    namespace.getMetadata().setName(target.namespace());
+    client.resource(namespace).create();
   }
 
   private PersistentVolumeClaim requireClaim(RestoredClaim wanted) {
     PersistentVolumeClaim claim =
         target
             .findClaim(client)
+            .map(found -> isChild() && wanted.canAdopt(found) ? wanted.adopt(found) : found)
             .orElseGet(() -> {
-              if (client.namespaces().withName(target.namespace()).get() == null) {
-                throw new KurveException(
-                    ErrorCode.NOT_FOUND,
-                    "there is no namespace " + target.namespace(),
-                    "create it");
-              }
+              requireNamespace();
               return wanted.createClaim();
             });
     if (!wanted.isMetBy(claim)) {
@@ -376,7 +410,10 @@ final class RestoreStep {
   private Outcome followCopy(Job job) {
     FoundBackup backup = backupOf(job);
     chosen = Optional.of(backup);
-    Optional<PersistentVolumeClaim> claim = target.findClaim(client).filter(target::owns);
+    Optional<PersistentVolumeClaim> claim =
+        isChild()
+            ? Optional.of(requireClaim(new RestoredClaim(client, restore, target, backup)))
+            : target.findClaim(client).filter(target::owns);
     if (claim.isEmpty()) {
       return claimLost();
     }

@@ -1,10 +1,12 @@
 package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimSpec;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.api.model.storage.VolumeAttributesClass;
@@ -155,9 +157,34 @@ final class RestoredClaim {
 
   /** A claim that was replaced by a smaller one would get the volume past its namespace's quota. */
   boolean isMetBy(PersistentVolumeClaim claim) {
+    return target.owns(claim) && fits(claim);
+  }
+
+  /** Whether an application has created the claim, which has no volume and can bind this one. */
+  boolean canAdopt(PersistentVolumeClaim claim) {
+    PersistentVolumeClaimSpec spec = claim.getSpec();
+    return !claim.isMarkedForDeletion()
+        && Objects.requireNonNullElse(spec.getVolumeName(), "").isEmpty()
+        && spec.getDataSourceRef() == null
+        && fits(claim)
+        && backup.volumeMode().equals(spec.getVolumeMode())
+        && backup.accessModes().containsAll(spec.getAccessModes())
+        && attributesClass()
+            .map(Owned::name)
+            .equals(Optional.ofNullable(spec.getVolumeAttributesClassName()));
+  }
+
+  /** Fails if the claim has changed, for example because it has got a volume. */
+  PersistentVolumeClaim adopt(PersistentVolumeClaim claim) {
+    ObjectNode patch = JsonNodeFactory.instance.objectNode();
+    patch.withObject("/metadata").put("resourceVersion", claim.getMetadata().getResourceVersion());
+    patch.withObject("/spec").put("volumeName", target.volume());
+    return client.resource(claim).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+  }
+
+  private boolean fits(PersistentVolumeClaim claim) {
     Quantity request = claim.getSpec().getResources().getRequests().get("storage");
-    return target.owns(claim)
-        && Owned.name(storageClass).equals(claim.getSpec().getStorageClassName())
+    return Owned.name(storageClass).equals(claim.getSpec().getStorageClassName())
 
         // A Pending claim cannot grow with its backups.
         && (target.keepsClaim()

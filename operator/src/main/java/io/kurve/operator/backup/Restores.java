@@ -49,10 +49,18 @@ public final class Restores {
     this.leftovers = new RestoreLeftovers(context, clusters, jobStates);
   }
 
-  /** Does nothing while the definition is missing. */
+  /** Only releases the held claims while the definition is missing. */
   public void reconcile() {
     OptionalKinds.list(client.resources(KurveRestore.class).inAnyNamespace())
-        .ifPresent(this::reconcile);
+        .ifPresentOrElse(this::reconcile, () -> holdClaims(List.of()));
+  }
+
+  private void holdClaims(List<KurveRestore> parents) {
+    try {
+      clusters.holdClaims(HeldClaims.of(parents, client.getKubernetesSerialization()));
+    } catch (KubernetesClientException e) {
+      LOG.warn("the CSI driver learns of the held claims in a later pass", e);
+    }
   }
 
   private void reconcile(List<KurveRestore> restores) {
@@ -64,9 +72,13 @@ public final class Restores {
         parents.put(restore.getMetadata().getUid(), restore);
         if (isActive(restore)) {
           attempt(Owned.name(restore), () -> advanceParent(restore, ofClaims));
+        } else if (phaseOf(restore) == Phase.Completed && isOfAdministrator(restore)) {
+          ChildRestores children = new ChildRestores(context, restore, ofClaims);
+          attempt(Owned.name(restore), () -> passOver(restore, children).refreshCompleted());
         }
       }
     }
+    holdClaims(parents.values().stream().filter(this::isOfAdministrator).toList());
     RestoreSlots slots = RestoreSlots.read(context);
     ofClaims.stream()
         .filter(Restores::isActive)
@@ -105,7 +117,11 @@ public final class Restores {
         : uid.map(parents::get)
             .map(parent ->
                 NamespaceRestore.taskOf(
-                    parent, restore.getSpec().source(), client.getKubernetesSerialization()))
+                    parent,
+                    new ClaimName(
+                        BackupSearch.sourceNamespace(restore),
+                        restore.getSpec().source().onlyClaim()),
+                    client.getKubernetesSerialization()))
             .orElse(
                 new RestoreTask.Hold(
                     "the restore of the namespace is deleted — delete this restore too"));
@@ -154,21 +170,24 @@ public final class Restores {
     show(restore, RestoreStep.Outcome.failed(message), Optional.empty());
   }
 
+  private NamespaceRestore passOver(KurveRestore parent, ChildRestores children) {
+    return new NamespaceRestore(
+        parent, children, client.getKubernetesSerialization(), context.clock().instant());
+  }
+
   private void advanceParent(KurveRestore restore, List<KurveRestore> ofClaims) {
     if (!isOfAdministrator(restore)) {
       refuseToTenant(restore, "have source.namespaces");
       return;
     }
     ChildRestores children = new ChildRestores(context, restore, ofClaims);
-    Instant now = context.clock().instant();
-    NamespaceRestore pass =
-        new NamespaceRestore(restore, children, client.getKubernetesSerialization(), now);
+    NamespaceRestore pass = passOver(restore, children);
     withCluster(
         restore,
         cluster -> {
           pass.advance(
               new ClaimSearch(context, restore, cluster, jobStates),
-              new StandbyVolumes(restore, cluster, children, jobStates, now));
+              new StandbyVolumes(restore, cluster, children, jobStates, pass.now()));
           if (!isActive(restore)) {
             cluster.owned().all(Job.class).stream()
                 .filter(job -> job.hasOwnerReferenceFor(restore))

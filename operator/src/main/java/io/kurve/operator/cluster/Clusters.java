@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
@@ -210,6 +211,15 @@ public final class Clusters {
         manifests,
         context.engines().apply(contact),
         OnlyNode.NOT_ALONE);
+  }
+
+  /** Tells the CSI controller, which sees the change within about a minute. */
+  public void holdClaims(ClaimHolds holds) {
+    DriverContacts.write(
+        context,
+        DriverContacts.ADMIN_SECRET,
+        ClaimHolds.FILE,
+        Optional.of(holds.toText()).filter(_ -> !holds.holds().isEmpty()));
   }
 
   private Owned owned(KurveCluster cluster) {

@@ -17,7 +17,7 @@ final class DriverContacts {
   /** Has a {@link ClusterContact} for each cluster: the cluster key, or the role node. */
   static final String SECRET = "kurve-clusters";
 
-  /** Has the file {@code .NAME.admin} for each cluster that dials TLS. */
+  /** Has the file {@code .NAME.admin} for each cluster that dials TLS, and the held claims. */
   static final String ADMIN_SECRET = "kurve-clusters-admin";
 
   private DriverContacts() {}

@@ -148,6 +148,10 @@ public final class JobManifests {
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
   }
 
+  public static void addVariable(ObjectNode job, String name, String value) {
+    mainContainer(job).withArray("/env").addObject().put("name", name).put("value", value);
+  }
+
   private static ObjectNode mainContainer(ObjectNode job) {
     return job.withObject("/spec/template/spec/containers/0");
   }

@@ -62,6 +62,11 @@ final class FirstSite {
         claim, (_, old) -> new Volume(old.name(), old.isShared(), old.sizeBytes() + (1L << 30)));
   }
 
+  /** What the claim's manifest requests. */
+  long sizeOf(ClaimName claim) {
+    return Optional.ofNullable(claims.get(claim)).map(Volume::sizeBytes).orElse(1L << 30);
+  }
+
   void delete(ClaimName claim) {
     claims.remove(claim);
   }

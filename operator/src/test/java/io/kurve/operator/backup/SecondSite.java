@@ -1,6 +1,7 @@
 package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
@@ -17,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -49,7 +51,8 @@ final class SecondSite
 
   private record PromotionJob(Instant taken, List<String> volumes, Promotion state) {}
 
-  private record SearchJob(boolean isLast, ClaimSearch.@Nullable Result result) {}
+  private record SearchJob(
+      String purpose, Set<String> needed, ClaimSearch.@Nullable Result result) {}
 
   private static final String BUCKET_IS_DOWN = "the bucket is unreachable";
 
@@ -68,6 +71,8 @@ final class SecondSite
   private final Map<String, NavigableMap<Instant, FoundBackup>> points = new TreeMap<>();
   private final Map<String, FoundBackup> promoted = new TreeMap<>();
   private final Map<String, PromotionJob> promotions = new TreeMap<>();
+  private final Map<ClaimName, String> requestedVolumes = new TreeMap<>();
+  private ClaimHolds holds = ClaimHolds.NONE;
   private @Nullable SearchJob search;
   private int names;
 
@@ -86,12 +91,17 @@ final class SecondSite
    */
   void pass(BooleanSupplier advances) {
     try {
+      NamespaceRestore pass = new NamespaceRestore(restore, this, json, Instant.EPOCH);
       if (Restores.isActive(restore)) {
-        new NamespaceRestore(restore, this, json, Instant.EPOCH).advance(this, this);
+        pass.advance(this, this);
+      } else if (Restores.phaseOf(restore) == Phase.Completed) {
+        pass.refreshCompleted();
       }
+      change(this::publishHolds);
     } catch (Killed _) {
       return;
     }
+    List.copyOf(claims.keySet()).forEach(this::provision);
     List.copyOf(children.keySet()).stream()
         .filter(_ -> advances.getAsBoolean())
         .forEach(this::advanceChild);
@@ -116,13 +126,52 @@ final class SecondSite
     }
   }
 
-  /** An application creates its claim if the claim is missing, and the provisioner serves it. */
+  /** The model leaves out the minute that the CSI controller takes to see the holds. */
+  void publishHolds() {
+    holds = ClaimHolds.parse(HeldClaims.of(List.of(restore), json).toText());
+  }
+
+  boolean hasHolds() {
+    return !holds.holds().isEmpty();
+  }
+
+  /** An application creates its claim if the claim is missing. */
   void deploy(ClaimName name) {
-    RestorePorts.Claim claim = claims.computeIfAbsent(name, _ -> new RestorePorts.Claim("", false, "1Gi"));
-    if (claim.volume().isEmpty()) {
-      claims.put(name, new RestorePorts.Claim("empty", true, "1Gi"));
+    if (!claims.containsKey(name)) {
+      claims.put(name, new RestorePorts.Claim("", false, String.valueOf(first.sizeOf(name))));
+      requestedVolumes.put(name, "pvc-" + ++names);
+    }
+    provision(name);
+  }
+
+  private void provision(ClaimName name) {
+    if (claim(name).filter(claim -> claim.volume().isEmpty()).isPresent()
+        && refusal(name).isEmpty()) {
+      claims.put(name, new RestorePorts.Claim("empty", true, "1"));
       observer.startedEmpty(name);
     }
+  }
+
+  /** The command that the CSI controller offers for a claim that it refuses. */
+  Optional<String> refusal(ClaimName name) {
+    String volume = requestedVolumes.getOrDefault(name, "");
+    return claim(name)
+        .filter(claim -> claim.volume().isEmpty())
+        .flatMap(_ -> holds.find("kurve", name.namespace(), name.name(), volume))
+        .map(hold ->
+            ClaimHolds.skipCommand(
+                hold.restoreNamespace(), hold.restore(), volume, name.toString()));
+  }
+
+  /** As {@link RestoreStep}, which creates a missing claim and adopts one that fits. */
+  private RestorePorts.Claim offerClaim(ClaimName name, String volume, FoundBackup backup) {
+    RestorePorts.Claim found = claims.get(name);
+    if (found == null
+        || (found.volume().isEmpty() && Long.parseLong(found.request()) <= backup.sizeBytes())) {
+      found = new RestorePorts.Claim(volume, false, String.valueOf(backup.sizeBytes()));
+      claims.put(name, found);
+    }
+    return found;
   }
 
   private void advanceChild(ClaimName claim) {
@@ -131,11 +180,7 @@ final class SecondSite
       return;
     }
     String volume = takeOver(claim).orElse(child.volume());
-    RestoreTask task =
-        NamespaceRestore.taskOf(
-            restore,
-            new KurveRestore.Source(claim.name(), claim.namespace(), null, null, null, null, null),
-            json);
+    RestoreTask task = NamespaceRestore.taskOf(restore, claim, json);
     Outcome outcome = run(task, claim, volume);
     Optional<Instant> taken =
         task instanceof RestoreTask.Follow(FoundBackup backup, _)
@@ -169,8 +214,13 @@ final class SecondSite
     if (task instanceof RestoreTask.Hold(String cause)) {
       return Outcome.standby(cause);
     }
-    RestorePorts.Claim found =
-        claims.computeIfAbsent(claim, _ -> new RestorePorts.Claim(volume, false, "1Gi"));
+    FoundBackup wanted =
+        RestorePlan.of(restore, json).claims().stream()
+            .filter(one -> one.name().equals(claim))
+            .flatMap(one -> one.wanted().stream())
+            .findFirst()
+            .orElseThrow();
+    RestorePorts.Claim found = offerClaim(claim, volume, wanted);
     boolean isOwn = found.volume().equals(volume);
     Outcome foreign =
         Outcome.waiting("claim " + claim + " exists, and is never overwritten — delete it");
@@ -178,10 +228,10 @@ final class SecondSite
       case RestoreTask.Search _, RestoreTask.Hold _ -> throw new AssertionError(task);
       case RestoreTask.CreateClaim _ -> isOwn ? Outcome.restoring("waiting") : foreign;
       case RestoreTask.AwaitPromotion _ -> Outcome.standby("being promoted");
-      case RestoreTask.Follow(FoundBackup backup, _) ->
+      case RestoreTask.Follow(FoundBackup backup, boolean isFirstCopy) ->
           !isOwn && !found.isBound() && RestoreTarget.isVolumeName(found.volume())
               ? Outcome.restoring("waiting for the old volume to go")
-              : follow(claim, volume, backup);
+              : follow(claim, volume, backup, isFirstCopy);
       case RestoreTask.Copy(FoundBackup backup) ->
           !isOwn
               ? foreign
@@ -210,7 +260,7 @@ final class SecondSite
         .filter(_ -> !first.has(backup.id()));
   }
 
-  private Outcome follow(ClaimName claim, String volume, FoundBackup backup) {
+  private Outcome follow(ClaimName claim, String volume, FoundBackup backup, boolean isFirstCopy) {
     if (promoted.containsKey(volume)) {
       observer.violated("R10: claim " + claim + " is to follow after its promotion");
     }
@@ -220,7 +270,9 @@ final class SecondSite
     }
     Optional<String> obstacle = copyObstacle(claim, backup);
     if (obstacle.isPresent()) {
-      return Outcome.waiting(obstacle.get());
+      return isFirstCopy && !first.isBucketUp
+          ? Outcome.restoring("the copy will resume")
+          : Outcome.waiting(obstacle.get());
     }
     NavigableMap<Instant, FoundBackup> own = points.computeIfAbsent(volume, _ -> new TreeMap<>());
     if (own.values().stream()
@@ -338,10 +390,15 @@ final class SecondSite
   }
 
   @Override
-  public ClaimSearch.Result poll() {
-    boolean isLast = restore.getSpec().promote() != null;
-    if (search == null || search.isLast() != isLast) {
-      change(() -> search = new SearchJob(isLast, null));
+  public ClaimSearch.Result poll(RestoreMode mode, SortedSet<String> needed) {
+    String purpose =
+        switch (mode) {
+          case RestoreMode.Searching _, RestoreMode.Restoring _ -> "search";
+          case RestoreMode.Following following -> following.request().isEmpty() ? "search" : "last";
+          case RestoreMode.Promoting _ -> "check";
+        };
+    if (search == null || !search.purpose().equals(purpose)) {
+      change(() -> search = new SearchJob(purpose, needed, null));
     }
     return Optional.ofNullable(search)
         .map(SearchJob::result)
@@ -352,12 +409,17 @@ final class SecondSite
     if (search == null || search.result() != null) {
       return;
     }
-    search =
-        new SearchJob(
-            search.isLast(),
-            first.isBucketUp
-                ? new ClaimSearch.Listing(first.list(), List.of())
-                : new ClaimSearch.NoListing(Outcome.failed(BUCKET_IS_DOWN)));
+    ClaimSearch.Result result = new ClaimSearch.NoListing(Outcome.failed(BUCKET_IS_DOWN));
+    if (first.isBucketUp) {
+      List<ClaimSearch.Found> found = first.list();
+      first.leases.clear();
+      first.leases.addAll(search.needed());
+      found.forEach(one -> one.chosen().map(FoundBackup::id).ifPresent(first.leases::add));
+      result =
+          new ClaimSearch.Listing(
+              found, List.of(), search.needed().stream().filter(id -> !first.has(id)).toList());
+    }
+    search = new SearchJob(search.purpose(), search.needed(), result);
   }
 
   /** The pause between two searches has passed. */

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -33,6 +34,10 @@ final class TwoSitesHistory implements SecondSite.Observer {
   private static final List<String> NAMESPACES = List.of("shop", "blog");
   private static final List<String> CLAIMS = List.of("data-0", "data-1", "wal");
   private static final int MAX_USER_STEPS = 40;
+  private static final Pattern COMMAND =
+      Pattern.compile("`kubectl --namespace (\\S+) (\\w+) (\\w+)/([^ `]+) ?([^`]*)`");
+  private static final Pattern FAILED = Pattern.compile("restore site-(\\w+)-(\\S+) has failed");
+  private static final Pattern FOREIGN = Pattern.compile("claim (\\w+)/(\\S+) exists, and");
 
   private final Random random;
   private final boolean isStandby;
@@ -48,6 +53,7 @@ final class TwoSitesHistory implements SecondSite.Observer {
   private final Set<ClaimName> givenUp = new HashSet<>();
 
   private final Set<ClaimName> deletedChildren = new HashSet<>();
+  private final Set<ClaimName> retried = new HashSet<>();
 
   /** The backups that were unavailable when the user asked for the promotion. */
   private final Set<String> goneBeforePromotion = new HashSet<>();
@@ -98,22 +104,48 @@ final class TwoSitesHistory implements SecondSite.Observer {
     }
     NAMESPACES.forEach(this::backUp);
     hasRestore = isStandby;
+    second.publishHolds();
     steps(5 + random.nextInt(40));
     isFirstSiteLost = random.nextInt(3) > 0 && note("the first site is lost");
     if (isStandby && random.nextInt(3) == 0) {
       loseBucket();
     }
     hasRestore = true;
-    if (isStandby) {
+    if (isStandby && random.nextInt(4) == 0) {
+      checkAlert();
+    } else if (isStandby) {
       promote(random.nextInt(3) == 0 ? Promote.Newest : Promote.Now);
     }
     steps(random.nextInt(12));
+    stopFaults();
+    findWayOut();
+    return violations;
+  }
+
+  private void stopFaults() {
     note("the faults stop");
     second.killsOperator = () -> false;
     second.stalled.clear();
     first.isBucketUp = !isBucketLost;
-    findWayOut();
-    return violations;
+  }
+
+  /** A standby that raises no alert is promoted without any further step. */
+  private void checkAlert() {
+    stopFaults();
+    settle();
+    boolean isPromotable = condition(KurveRestore.PROMOTABLE).orElseThrow().holds();
+    promote(Promote.Now);
+    settle();
+    if (isPromotable
+        && !isBucketLost
+        && (isFollowing()
+            || entries()
+                .anyMatch(entry ->
+                    entry.applied() != null
+                        && entry.wanted() != null
+                        && entry.phase() != Phase.Completed))) {
+      violated("alert: the standby said that it could be promoted");
+    }
   }
 
   private boolean note(String event) {
@@ -139,7 +171,9 @@ final class TwoSitesHistory implements SecondSite.Observer {
           second.pass(() -> random.nextInt(4) > 0);
           noteStatus();
         }
-        second.repeatSearch();
+        if (random.nextInt(4) > 0) {
+          second.repeatSearch();
+        }
       }
     }
   }
@@ -238,15 +272,23 @@ final class TwoSitesHistory implements SecondSite.Observer {
         }
       }
       case 15, 16 -> obey();
+      case 17 -> second.refusal(claim).ifPresent(this::obey);
+      case 18 -> {
+        if (first.isBucketUp) {
+          note("six hours pass, and the leases that no search renews expire");
+          first.leases.clear();
+          settle();
+        }
+      }
       default -> {}
     }
   }
 
-  /** As the manual says. */
+  /** The user of a restore may deploy earlier than the manual says. */
   private boolean mayDeploy() {
     return isStandby
-        ? entries().findAny().isPresent()
-        : condition("ClaimsCreated").filter(Condition::holds).isPresent();
+        || second.hasHolds()
+        || condition("ClaimsCreated").filter(Condition::holds).isPresent();
   }
 
   private void loseBucket() {
@@ -345,9 +387,17 @@ final class TwoSitesHistory implements SecondSite.Observer {
       violated("way out: the restore stays at: " + message());
       return;
     }
+    for (KurveRestore.ClaimEntry entry : entries().toList()) {
+      String name = entry.namespace() + "/" + entry.name();
+      if (entry.phase() != Phase.Completed
+          && (!message().contains(name)
+              || condition("ClaimsCreated").orElseThrow().message().contains("all claims exist"))) {
+        violated("way out: the status hides that claim " + name + " is not restored");
+      }
+    }
     for (ClaimName claim : listed) {
       second.deploy(claim);
-      if (!second.isBound(claim)) {
+      if (!second.isBound(claim) && entryOf(claim).isPresent()) {
         violated("way out: claim " + claim + " never gets a volume");
       }
     }
@@ -355,16 +405,39 @@ final class TwoSitesHistory implements SecondSite.Observer {
 
   /** Takes the step that the status names, and returns whether there is one. */
   private boolean obey() {
-    Matcher failed = Pattern.compile("restore site-(\\w+)-(\\S+) has failed").matcher(message());
-    Matcher foreign = Pattern.compile("claim (\\w+)/(\\S+) exists, and").matcher(message());
-    if (failed.find()) {
+    Matcher failed = FAILED.matcher(message());
+    Matcher foreign = FOREIGN.matcher(message());
+    List<String> commands = COMMAND.matcher(message()).results().map(MatchResult::group).toList();
+    if (failed.find() && retried.add(new ClaimName(failed.group(1), failed.group(2)))) {
       deleteChild(new ClaimName(failed.group(1), failed.group(2)));
     } else if (foreign.find()) {
       deleteClaim(new ClaimName(foreign.group(1), foreign.group(2)));
+    } else if (!commands.isEmpty()) {
+      obey(any(commands));
     } else {
       return false;
     }
     return true;
+  }
+
+  private void obey(String command) {
+    note("user: " + command);
+    MatchResult words = COMMAND.matcher(command).results().findFirst().orElseThrow();
+    switch (words.group(2) + " " + words.group(3)) {
+      case "patch kurverestore" -> promote(Promote.Now);
+      case "delete pvc" -> deleteClaim(new ClaimName(words.group(1), words.group(4)));
+      case "delete kurverestore" -> {
+        String[] name = words.group(4).split("-", 3);
+        deleteChild(new ClaimName(name[1], name[2]));
+      }
+      case "annotate kurverestore" -> {
+        String[] annotation = words.group(5).split("=", 2);
+        String[] name = annotation[1].split("/", 2);
+        second.restore.getMetadata().getAnnotations().put(annotation[0], annotation[1]);
+        givenUp.add(new ClaimName(name[0], name[1]));
+      }
+      default -> throw new AssertionError("the user does not know " + command);
+    }
   }
 
   @Override

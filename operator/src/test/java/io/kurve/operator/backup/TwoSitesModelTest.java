@@ -3,7 +3,9 @@ package io.kurve.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -11,12 +13,25 @@ import org.junit.jupiter.api.Test;
  * one, and {@code -Dkurve.simulation.seeds=N} runs more.
  */
 final class TwoSitesModelTest {
-  /** The checks that the operator does not pass yet. */
-  private static final String OPEN_FAULTS = "(way out|empty volume|lease|whole group): .*";
+  /** Every pass reads and writes the same few records, which would take most of the test's time. */
+  static final class CachingJson extends KubernetesSerialization {
+    private final Map<String, Object> parsed = new HashMap<>();
+    private final Map<Object, String> written = new HashMap<>();
+
+    @Override
+    public <T> T unmarshal(String text, Class<T> type) {
+      return type.cast(parsed.computeIfAbsent(text, _ -> super.unmarshal(text, type)));
+    }
+
+    @Override
+    public <T> String asJson(T object) {
+      return written.computeIfAbsent(object, super::asJson);
+    }
+  }
 
   @Test
   void r9APromotionBindsOneInstantAndEveryHistoryHasAWayOut() {
-    KubernetesSerialization json = new KubernetesSerialization();
+    KubernetesSerialization json = new CachingJson();
     Long only = Long.getLong("kurve.simulation.seed");
     long from = only == null ? 1 : only;
     long count = Long.getLong("kurve.simulation.seeds", only == null ? 100 : 1);
@@ -25,7 +40,7 @@ final class TwoSitesModelTest {
       List<String> violations = history.run();
       assertThat(violations)
           .as("the violations of seed %d, after:%n%s%n", seed, String.join("\n", history.events()))
-          .allMatch(violation -> violation.matches(OPEN_FAULTS));
+          .isEmpty();
     }
   }
 }

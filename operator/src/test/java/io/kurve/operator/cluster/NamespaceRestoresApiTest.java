@@ -4,16 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.DeletionPropagation;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.core.metadata.StandbyPoint;
+import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.reconcile.Secrets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,16 +34,99 @@ class NamespaceRestoresApiTest extends RestoreFixture {
 
   /** Ends the search with a group of the claims "data" and "wal". */
   private void findGroup(int run) {
+    find("", member("data", run, 2), member("wal", run, 2));
+  }
+
+  /** The claim "files" is shared. */
+  private String member(String claim, int run, int groupSize) {
+    boolean isShared = claim.equals("files");
+    return "{'namespace':'%s','name':'%s','state':'restorable','shared_file_system':%b,'backup':{'id':'%2$s%4$d','name':'%2$s@%4$d','state':'complete','taken':'%5$s','size_bytes':2147483648,'file_system':'ext4','labels':{'kurve.io/group-size':'%6$d','kurve.io/storage-class':'%7$s'}}}"
+        .formatted(
+            tenant,
+            claim,
+            isShared,
+            run,
+            time(run),
+            groupSize,
+            world.name + (isShared ? "-shared" : ""));
+  }
+
+  private String skipped(String claim) {
+    return "{'namespace':'%s','name':'%s','state':'skipped'}".formatted(tenant, claim);
+  }
+
+  /** Ends every search that runs. */
+  private void find(String missing, String... claims) {
     world.podLog =
-        Stream.of("data", "wal")
-            .map(claim ->
-                "{'namespace':'%s','name':'%s','state':'restorable','backup':{'id':'%2$s%3$d','name':'%2$s@%3$d','state':'complete','taken':'%4$s','size_bytes':2147483648,'labels':{'kurve.io/group-size':'2','kurve.io/storage-class':'%5$s'}}}"
-                    .formatted(tenant, claim, run, time(run), world.name))
-            .collect(Collectors.joining(",", "{'claims':[", "],'warnings':[]}"))
+        "{'claims':[%s],'warnings':[],'missing':[%s]}"
+            .formatted(String.join(",", claims), missing)
             .replace('\'', '"');
-    if (job("claims").getStatus().getConditions().isEmpty()) {
-      succeed(job("claims"), "");
-    }
+    jobs().stream()
+        .filter(
+            job -> arguments(job).contains("claims") && job.getStatus().getConditions().isEmpty())
+        .forEach(job -> succeed(job, ""));
+    passes();
+  }
+
+  private Condition condition(String type) {
+    return restore(world.name).getStatus().conditions().stream()
+        .filter(one -> one.type().equals(type))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Whether the CSI controller would refuse the claim a volume. */
+  private boolean isHeld(String claim) {
+    return Secrets.find(world.context, DriverContacts.ADMIN_SECRET)
+        .map(secret -> Secrets.texts(secret).get(ClaimHolds.FILE))
+        .map(ClaimHolds::parse)
+        .orElse(ClaimHolds.NONE)
+        .find(world.name, tenant, claim, "pvc-1")
+        .isPresent();
+  }
+
+  /** Runs the message's command that lets the restore go on without a claim. */
+  private void skipAsTold(String message) {
+    Matcher command =
+        Pattern.compile(
+                "`kubectl --namespace " + world.name + " annotate kurverestore/undo (\\S+)=(\\S+)`")
+            .matcher(message);
+    assertThat(command.find()).as(message).isTrue();
+    patch(
+        restore(world.name),
+        "{'metadata':{'annotations':{'%s':'%s'}}}".formatted(command.group(1), command.group(2)));
+    passes();
+  }
+
+  private Resource<PersistentVolumeClaim> claim(String name) {
+    return world.admin.persistentVolumeClaims().inNamespace(tenant).withName(name);
+  }
+
+  private void deleteClaim(String name) {
+    patch(claim(name).require(), "{'metadata':{'finalizers':null}}");
+    claim(name).delete();
+    passes();
+  }
+
+  /** As Kubernetes does once the PersistentVolume exists. */
+  private void bindData() {
+    PersistentVolumeClaim claim = claim().orElseThrow();
+    claim.getStatus().setPhase("Bound");
+    world.admin.resource(claim).updateStatus();
+    passes();
+  }
+
+  private void finishPromotionOfData() {
+    addVolume(arguments(job("promote")).getLast());
+    succeed(job("promote"), "");
+    passes();
+    bindData();
+  }
+
+  private void deleteChild(String claim) {
+    world.admin.resources(KurveRestore.class).inNamespace(world.name).list().getItems().stream()
+        .filter(child -> claim.equals(child.getSpec().source().claim()))
+        .forEach(child -> world.admin.resource(child).delete());
     passes();
   }
 
@@ -176,18 +266,142 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     assertThat(readyMessage(Phase.Waiting))
         .contains("2 of 2 claims are ready", tenant + "/wal exists");
     assertThat(copyOf("wal@2").getMetadata().getLabels()).containsKey("kurve.io/standby-update");
+    assertThat(condition("Promotable").holds()).isFalse();
 
     patch(restore(world.name), "{'spec':{'promote':'Now'}}");
     passes();
     assertThat(readyMessage(Phase.Waiting)).contains("cannot be promoted");
     assertThat(jobs()).noneMatch(job -> arguments(job).contains("promote"));
 
-    var foreign = world.admin.persistentVolumeClaims().inNamespace(tenant).withName("wal");
-    patch(foreign.get(), "{'metadata':{'finalizers':null}}");
-    foreign.delete();
-    passes();
-    assertThat(foreign.require().getSpec().getVolumeName()).startsWith("restore-");
+    deleteClaim("wal");
+    assertThat(claim("wal").require().getSpec().getVolumeName()).startsWith("restore-");
     assertThat(arguments(job("promote"))).contains("--as-of=" + time(2));
+  }
+
+  @Test
+  void r4ANewClaimOfAStandbyWaitsAndIsAdoptedWithItsFirstBackup() {
+    create(world.name, "source: {namespaces: [%s]}, standby: {}".formatted(tenant));
+    assertThat(isHeld("wal")).isTrue();
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: wal, namespace: %s}, spec: {storageClassName: %s, accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}"
+            .formatted(tenant, world.name));
+
+    findGroup(1);
+    apply("data", 1);
+    apply("wal", 1);
+
+    assertThat(claim("wal").require().getSpec().getVolumeName()).startsWith("restore-");
+    assertThat(readyMessage(Phase.Standby)).isEqualTo("2 of 2 claims are ready for a promotion");
+    assertThat(condition("Promotable").holds()).isTrue();
+    world.admin.resource(restore(world.name)).delete();
+    passes();
+    assertThat(isHeld("wal")).isFalse();
+  }
+
+  @Test
+  void r4ASkippedClaimIsNamedAndHeldUntilTheUserGivesItUp() {
+    create(world.name, "source: {namespaces: ['*']}");
+    find("", member("data", 2, 1), skipped("wal"));
+    deleteClaim("data");
+    addVolume(claim().orElseThrow().getSpec().getVolumeName());
+    succeed(copyOf("data@2"), "");
+    passes();
+    bindData();
+
+    assertThat(readyMessage(Phase.Completed)).contains("1 skipped (" + tenant + "/wal)");
+    assertThat(condition("ClaimsCreated").holds()).isFalse();
+    assertThat(Stream.of("data", "wal", "other").filter(this::isHeld)).containsExactly("wal");
+    skipAsTold(condition("ClaimsCreated").message());
+
+    assertThat(isHeld("wal")).isFalse();
+    assertThat(condition("ClaimsCreated").holds()).isTrue();
+    assertThat(condition("ClaimsCreated").message()).doesNotContain("all claims exist");
+  }
+
+  @Test
+  void r9AClaimThatHasLeftStartsEmptyAfterTheStepInTheStatus() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    findGroup(1);
+    apply("data", 1);
+    apply("wal", 1);
+    find("", member("data", 2, 1), skipped("wal"));
+    apply("data", 2);
+    patch(restore(world.name), "{'spec':{'promote':'Now'}}");
+    passes();
+    finishPromotionOfData();
+
+    assertThat(readyMessage(Phase.Completed))
+        .contains("`kubectl --namespace " + tenant + " delete pvc/wal`");
+    deleteClaim("wal");
+
+    assertThat(claim("wal").get()).isNull();
+    assertThat(isHeld("wal")).isFalse();
+  }
+
+  @Test
+  void r9TheOlderDataIsPromotedWhenItsSuccessorIsLost() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    find("", member("data", 1, 1));
+    apply("data", 1);
+    find("", skipped("data"), member("wal", 2, 1));
+    apply("wal", 2);
+    startNextSearch();
+    deleteChild("wal");
+    patch(restore(world.name), "{'spec':{'promote':'Now'}}");
+    passes();
+    fail(job("claims"), "kurve: the bucket is down");
+    passes();
+
+    skipAsTold(readyMessage(Phase.Waiting));
+
+    assertThat(arguments(job("promote"))).contains("--as-of=" + time(1));
+    finishPromotionOfData();
+    assertThat(readyMessage(Phase.Completed)).contains("1 skipped (" + tenant + "/wal)");
+  }
+
+  @Test
+  void r9AGroupIsPromotedOnlyOnceTheBackupOfItsSharedClaimIsFound() {
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s-shared}, provisioner: csi.kurve.io, parameters: {csi.storage.k8s.io/fstype: kurvefs}}"
+            .formatted(world.name));
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    String[] group = {member("data", 1, 2), member("files", 1, 2)};
+    find("", group);
+    apply("data", 1);
+    startNextSearch();
+    assertThat(podOf(job("claims")).getContainers().getFirst().getEnv())
+        .contains(
+            new EnvVar("KURVE_LEASE_HOLDER", restore(world.name).getMetadata().getUid(), null),
+            new EnvVar("KURVE_NEEDED_BACKUPS", "data1,files1", null));
+
+    patch(restore(world.name), "{'spec':{'promote':'Now'}}");
+    passes();
+    assertThat(readyMessage(Phase.Restoring)).contains("when that claim's backup is found");
+    find("'files1'", group);
+    assertThat(readyMessage(Phase.Waiting)).contains("files@1", "deleted or damaged");
+    assertThat(jobs()).noneMatch(job -> arguments(job).contains("promote"));
+
+    find("", group);
+    finishPromotionOfData();
+    assertThat(arguments(copyOf("files@1"))).startsWith("fs", "backup", "restore");
+  }
+
+  @Test
+  void aStandbyCreatesItsNamespaceAndItsClaimsWheneverTheyAreMissing() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    findGroup(1);
+    world.admin.namespaces().withName(tenant).delete();
+    Stream.of("data", "wal").forEach(this::deleteClaim);
+    assertThat(readyMessage(Phase.Waiting)).contains("being terminated");
+
+    // No controller removes the namespace's finalizer here.
+    Namespace namespace = world.admin.namespaces().withName(tenant).require();
+    namespace.getSpec().setFinalizers(List.of());
+    var _ = world.admin.raw("/api/v1/namespaces/" + tenant + "/finalize", "PUT", namespace);
+    passes();
+
+    assertThat(world.admin.namespaces().withName(tenant).require().isMarkedForDeletion()).isFalse();
+    assertThat(claim()).isPresent();
   }
 
   @Test

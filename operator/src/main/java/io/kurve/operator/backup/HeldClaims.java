@@ -1,0 +1,80 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kurve.core.metadata.ClaimHolds;
+import io.kurve.core.metadata.NamespacePatterns;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Decides which claims the CSI driver must not give an empty volume (rule R4). */
+final class HeldClaims {
+  private HeldClaims() {}
+
+  /**
+   * @param restores the restores of namespaces that are in the operator's namespace
+   */
+  static ClaimHolds of(Collection<KurveRestore> restores, KubernetesSerialization json) {
+    List<KurveRestore> holding =
+        restores.stream()
+            .filter(one -> !one.isMarkedForDeletion())
+            .sorted(Comparator.comparing(Owned::name))
+            .toList();
+    return new ClaimHolds(
+        holding.stream().flatMap(restore -> holdsOf(restore, json)).distinct().toList(),
+        holding.stream()
+            .flatMap(restore -> restore.getMetadata().getAnnotations().keySet().stream())
+            .filter(key -> key.startsWith(ClaimHolds.SKIP_ANNOTATION))
+            .map(key -> key.substring(ClaimHolds.SKIP_ANNOTATION.length()))
+            .sorted()
+            .toList());
+  }
+
+  private static Stream<ClaimHolds.Hold> holdsOf(
+      KurveRestore restore, KubernetesSerialization json) {
+    UserSteps steps = new UserSteps(restore);
+    Stream<ClaimName> held =
+        switch (RestoreMode.of(restore)) {
+          case RestoreMode.Searching _ -> Stream.empty();
+          case RestoreMode.Following _ ->
+              followedNamespaces(restore).map(one -> new ClaimName(one, ClaimHolds.ANY_CLAIM));
+          case RestoreMode.Restoring _, RestoreMode.Promoting _ ->
+              RestorePlan.of(restore, json).claims().stream()
+                  .filter(claim -> isHeld(claim, steps))
+                  .map(PlannedClaim::name);
+        };
+    return held.map(steps::target)
+        .map(claim ->
+            new ClaimHolds.Hold(
+                restore.getSpec().cluster(),
+                restore.getMetadata().getNamespace(),
+                Owned.name(restore),
+                claim.namespace(),
+                claim.name()));
+  }
+
+  /**
+   * Any new claim of the first site may be deployed here before its first backup. The pattern for
+   * all namespaces would also hold this cluster's own applications, so it stands for the namespaces
+   * that have backups.
+   */
+  private static Stream<String> followedNamespaces(KurveRestore standby) {
+    List<String> patterns = Objects.requireNonNull(standby.getSpec().source().namespaces());
+    return Stream.concat(
+        patterns.stream()
+            .filter(pattern -> !pattern.equals("*"))
+            .filter(pattern -> new NamespacePatterns(List.of(pattern)).problem("").isEmpty()),
+        RestorePlan.entriesOf(standby).stream().map(KurveRestore.ClaimEntry::namespace));
+  }
+
+  /** For a restore that has chosen its backups. */
+  static boolean isHeld(PlannedClaim claim, UserSteps steps) {
+    return !(claim.state() instanceof PlannedState.Bound)
+        && !(claim.state() instanceof PlannedState.LeftOut left && left.isGuarded())
+        && !steps.isGivenUp(claim.name());
+  }
+}
