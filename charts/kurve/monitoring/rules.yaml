@@ -255,6 +255,14 @@ groups:
           summary: A standby is too far behind.
           description: The data of standby {{ $labels.restore }} has an age of {{ $value | humanizeDuration }}.
           runbook_url: docs/RUNBOOK.md#kurvestandbytooold
+      - alert: KurveStandbyNotPromotable
+        expr: min by (kurve_cluster, restore) (last_over_time(kurve_standby_promotable[5m])) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A standby cannot be promoted.
+          description: Something holds up the promotion of standby {{ $labels.restore }}.
+          runbook_url: docs/RUNBOOK.md#kurvestandbynotpromotable
       - alert: KurveBackupVerificationFailed
         expr: min by (kurve_cluster, schedule) (last_over_time(kurve_backup_verification_failed_claims[5m])) > 0
         for: 1m

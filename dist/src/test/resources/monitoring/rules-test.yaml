@@ -436,6 +436,22 @@ tests:
               runbook_url: docs/RUNBOOK.md#kurvestandbytooold
       - {alertname: KurveStandbyTooOld, eval_time: 3m, exp_alerts: []}
 
+  - name: a standby cannot be promoted
+    interval: 1m
+    input_series:
+      - {series: 'kurve_standby_promotable{kurve_cluster="a", restore="site"}', values: 1 0+0x10 1}
+    alert_rule_test:
+      - {alertname: KurveStandbyNotPromotable, eval_time: 10m, exp_alerts: []}
+      - alertname: KurveStandbyNotPromotable
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, kurve_cluster: a, restore: site}
+            exp_annotations:
+              summary: A standby cannot be promoted.
+              description: Something holds up the promotion of standby site.
+              runbook_url: docs/RUNBOOK.md#kurvestandbynotpromotable
+      - {alertname: KurveStandbyNotPromotable, eval_time: 12m, exp_alerts: []}
+
   - name: a backup has failed its verification
     interval: 1m
     input_series:

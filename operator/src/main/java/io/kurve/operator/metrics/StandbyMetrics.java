@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** How far each standby is behind, until its promotion begins. */
+/** How far each standby is behind until its promotion begins, and whether it can be promoted. */
 final class StandbyMetrics {
   /** The two sites' clocks may differ by this much without an alert. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
@@ -28,9 +28,15 @@ final class StandbyMetrics {
     GaugeMetricFamily limits =
         new GaugeMetricFamily(
             "kurve_standby_max_age_seconds", "The age above which the standby is too old", keys);
+    GaugeMetricFamily promotable =
+        new GaugeMetricFamily(
+            "kurve_standby_promotable",
+            "1 unless something holds up the standby's promotion",
+            keys);
     for (KurveRestore standby : standbys) {
+      List<String> labels = List.of(standby.getSpec().cluster(), Owned.name(standby));
+      promotable.addMetric(labels, isPromotable(standby) ? 1 : 0);
       if (standby.getStatus() == null || standby.getStatus().promotionStarted() == null) {
-        List<String> labels = List.of(standby.getSpec().cluster(), Owned.name(standby));
         ages.addMetric(labels, (double) ageSeconds(standby, now));
         limits.addMetric(
             labels,
@@ -39,7 +45,16 @@ final class StandbyMetrics {
                     .toSeconds());
       }
     }
-    return List.of(ages, limits);
+    return List.of(ages, limits, promotable);
+  }
+
+  /** A standby that an earlier release has promoted lacks the condition. */
+  private static boolean isPromotable(KurveRestore standby) {
+    KurveRestore.Status status = standby.getStatus();
+    return status != null
+        && (status.phase() == KurveRestore.Phase.Completed
+            || status.conditions().stream()
+                .anyMatch(one -> one.type().equals(KurveRestore.PROMOTABLE) && one.holds()));
   }
 
   /** A claim or a standby without any data must become too old as well. */
