@@ -95,7 +95,26 @@ final class ClusterCauses {
         .filter(condition ->
             scope instanceof Scope.Everything
                 || CONDITIONS_OF_CLAIMS.contains(condition.text("/type")))
-        .forEach(condition -> problems.add(Cause.ofCondition(cluster, condition)));
+        .forEach(condition -> problems.add(problemOf(condition)));
+  }
+
+  /** The reason Degraded names no cause, so the condition's type gives the code and the remedy. */
+  private Reason problemOf(Resource condition) {
+    String object = "kurvecluster/" + cluster.name();
+    String message = condition.text("/message");
+    return switch (condition.text("/type") + " " + condition.text("/reason")) {
+      case "NodeUpgradesSafe Degraded" ->
+          Cause.quoting(
+                  message,
+                  "hold the cloud's automatic node upgrades back and replace one node at a time, or move the data to chunkservers.volumeClaims (docs/operate/replace-node.md)")
+              .as("NODE_UPGRADES_UNSAFE", object);
+      case "MeshMatches Degraded" ->
+          Cause.quoting(
+                  message,
+                  "check that Istio 1.24 or newer injects into Kurve's namespace, then delete the pod")
+              .as("SIDECAR_MISSING", object);
+      default -> Cause.ofCondition(cluster, condition);
+    };
   }
 
   private static boolean isNews(Resource condition, boolean knowsWorkloads) {
@@ -103,6 +122,8 @@ final class ClusterCauses {
       case "PodsReady" -> !knowsWorkloads && condition.text("/status").equals("False");
       // It only repeats other conditions, and what the MDS reports.
       case "Healthy" -> false;
+      // Their reason is Degraded, but the MDS knows nothing of the cause.
+      case "NodeUpgradesSafe", "MeshMatches" -> condition.text("/status").equals("False");
       default -> !NOT_REPEATED.contains(condition.text("/reason"));
     };
   }

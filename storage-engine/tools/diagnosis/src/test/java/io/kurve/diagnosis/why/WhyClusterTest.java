@@ -266,6 +266,22 @@ class WhyClusterTest extends KubernetesFixture {
   }
 
   @Test
+  void conditionsWhoseReasonIsOnlyDegradedGetTheirOwnCodes() throws IOException {
+    change(
+        "KurveCluster/kurve",
+        "{status: {conditions: [{type: NodeUpgradesSafe, status: 'True', reason: AsWanted}]}}");
+    assertThat(codes(why())).isEmpty();
+
+    change(
+        "KurveCluster/kurve",
+        "{status: {conditions: [{type: NodeUpgradesSafe, status: 'False', reason: Degraded, message: the disks of node1 hold more}, {type: MeshMatches, status: 'False', reason: Degraded, message: no sidecar}]}}");
+    assertThat(codes(why())).containsExactly("NODE_UPGRADES_UNSAFE", "SIDECAR_MISSING");
+    assertThat(first().text()).contains("the disks of node1 hold more");
+    assertThat(first().cure()).contains("automatic node upgrades");
+    assertThat(codes(why("pvc/data"))).isEmpty();
+  }
+
+  @Test
   void aStatusThatNoOperatorUpdatesIsStale() throws IOException {
     add(
         "Lease",
