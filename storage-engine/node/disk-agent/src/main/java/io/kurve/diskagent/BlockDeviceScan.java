@@ -29,7 +29,8 @@ import java.util.stream.Stream;
  * @param devices with their nodes, and the links under disk: /dev
  * @param mountInfo of the machine itself, not of a container
  */
-record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) implements LocalDisks.Scan {
+record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo, SerialNumbers serials)
+    implements LocalDisks.Scan {
 
   /** Made of memory, removable, or a volume of another storage system. */
   private static final Pattern NO_DISK =
@@ -42,6 +43,10 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) implements Loca
 
   private static final String OF_CSI = "/kubernetes.io/csi/";
   private static final int SECTOR_BYTES = 512;
+
+  BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
+    this(sysfs, devices, mountInfo, new SerialNumbers());
+  }
 
   /**
    * @param obstacle that is seen without reading the disk
@@ -84,10 +89,11 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) implements Loca
         if (sizeBytes == 0 || isNoDisk(folder, mounts)) {
           continue;
         }
+        SerialNumbers.Serial asked = serials.of(folder);
         Names names =
             new Names(
                 path(folder),
-                serial(folder),
+                asked.text().isEmpty() ? cachedSerial(folder) : asked.text(),
                 first(folder, "wwid", "device/wwid"),
                 byId.getOrDefault(name, List.of()),
                 name.startsWith("loop"),
@@ -102,7 +108,13 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) implements Loca
                   sizeBytes,
                   first(disk, "device/model"),
                   first(disk, "queue/rotational").equals("1"),
-                  obstacle(folder, names, mounts),
+                  obstacle(folder, names, mounts)
+                      .or(() ->
+                          asked.hangs()
+                              ? obstacle(
+                                  ObstacleKind.UNREADABLE,
+                                  "the disk does not respond to the request for its serial number")
+                              : Optional.empty()),
                   folder.equals(disk) ? Optional.empty() : Optional.of(path(disk))));
         }
       }
@@ -218,8 +230,8 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) implements Loca
     return links;
   }
 
-  private static String serial(Path folder) {
-    String plain = first(folder, "serial", "device/serial");
+  private static String cachedSerial(Path folder) {
+    String plain = text(folder.resolve("device/serial"));
     // SCSI and SATA: a page of vital product data, whose head has four bytes.
     String page = raw(folder.resolve("device/vpd_pg80"));
     return !plain.isEmpty() || page.length() <= 4 ? plain : page.substring(4).trim();

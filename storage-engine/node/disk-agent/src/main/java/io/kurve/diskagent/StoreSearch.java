@@ -6,6 +6,7 @@ import io.kurve.core.disk.FileDisk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.DiskAgent.FoundStore;
+import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.diskagent.BlockDeviceScan.Device;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,7 +53,7 @@ final class StoreSearch {
   synchronized List<FoundStore> in(List<Device> devices) {
     List<CompletableFuture<Optional<FoundStore>>> started =
         devices.stream()
-            .filter(device -> device.obstacle().isEmpty())
+            .filter(device -> device.obstacle().isEmpty() || isUnresponsive(device))
             .map(device ->
                 reads.computeIfAbsent(device.names().path(), _ -> start(device)).limited())
             .toList();
@@ -60,10 +61,26 @@ final class StoreSearch {
         .handle((_, _) -> true)
         .completeOnTimeout(false, MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)
         .join()) {
-      throw new KurveException(ErrorCode.UNAVAILABLE, "a disk has not answered yet", "try again");
+      throw notYet();
     }
     reads.values().removeIf(read -> read.actual().isDone());
-    return started.stream().flatMap(read -> read.join().stream()).toList();
+    List<FoundStore> stores = started.stream().flatMap(read -> read.join().stream()).toList();
+    // A selector may need the serial number, which a disk that has just woken up still owes.
+    if (devices.stream()
+        .filter(StoreSearch::isUnresponsive)
+        .anyMatch(device ->
+            stores.stream().anyMatch(store -> store.disk().names().equals(device.names())))) {
+      throw notYet();
+    }
+    return stores;
+  }
+
+  private static boolean isUnresponsive(Device device) {
+    return device.obstacle().filter(one -> one.kind() == ObstacleKind.UNREADABLE).isPresent();
+  }
+
+  private static KurveException notYet() {
+    return new KurveException(ErrorCode.UNAVAILABLE, "a disk has not answered yet", "try again");
   }
 
   private Read start(Device device) {

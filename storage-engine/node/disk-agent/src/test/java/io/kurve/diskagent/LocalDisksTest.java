@@ -433,6 +433,33 @@ class LocalDisksTest {
   }
 
   @Test
+  @Tag("slow")
+  void aDiskThatHangsWhenAskedForItsSerialKeepsItsNameAndHoldsUpNoOther() throws Exception {
+    plug("vda", "252:0");
+    plug("vdb", "252:16");
+    write("block/vda/serial", "hung");
+    write("block/vdb/serial", "sound");
+    LocalDisks agent = agent(CLUSTER);
+    assertThat(Stages.await(agent.disks())).allMatch(disk -> disk.obstacle().isEmpty());
+    Path serial = machine.resolve("block/vda/serial");
+    Files.delete(serial);
+    assertThat(new ProcessBuilder("mkfifo", serial.toString()).start().waitFor()).isZero();
+
+    // A read of the pipe waits until this end is closed.
+    try (FileChannel _ =
+        FileChannel.open(serial, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      assertThat(Stages.await(agent.disks()))
+          .map(disk -> disk.names().identity() + " " + disk.obstacle().map(Obstacle::kind))
+          .containsExactly("hung Optional[UNREADABLE]", "sound Optional.empty");
+      Stages.await(agent.format("sound", STORE, false));
+      assertThatThrownBy(() -> Stages.await(agent.format("hung", OTHER, true)))
+          .hasMessageContaining("does not respond");
+      assertThat(Stages.await(agent.stores())).isEmpty();
+      assertThat(disks()).as("for a new agent").hasSize(2);
+    }
+  }
+
+  @Test
   void aSuccessorIsWipedUnderTheOldNamesOfItsDiskAndItsStore() throws IOException {
     plug("sda", "8:0");
     Stages.await(agent(CLUSTER).format("id-sda", STORE.successor(7), false));
