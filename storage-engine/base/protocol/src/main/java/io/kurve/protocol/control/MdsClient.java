@@ -201,6 +201,7 @@ public final class MdsClient implements AutoCloseable {
     private CompletableFuture<B> failed(int asked, KurveException failure) {
       // One that is passed over is there, or may be.
       unreached = Failures.isAway(failure) && silent < 0 ? unreached + 1 : 0;
+      Optional<KurveException> lastReason = Optional.ofNullable(refusals.get(asked));
       if (failure.code() == ErrorCode.UNAVAILABLE
           && (!Failures.isAway(failure) || ClientTransport.isRefusal(failure))) {
         refusals.put(asked, failure);
@@ -221,13 +222,22 @@ public final class MdsClient implements AutoCloseable {
         boolean unused = preferred.compareAndSet(asked, next(asked, failure));
       }
       if (!again) {
-        return CompletableFuture.failedFuture(explained(asked, failure));
+        return CompletableFuture.failedFuture(
+            lastReason
+                .filter(_ -> failure.code() == ErrorCode.UNKNOWN_OUTCOME && deadline.isExpired())
+                .map(reason -> cutShort(reason, failure))
+                .orElseGet(() -> explained(asked, failure)));
       }
       if (number % servers.size() == 0) {
         away.clear();
       }
       Executor later = CompletableFuture.delayedExecutor(pause.toNanos(), TimeUnit.NANOSECONDS);
       return CompletableFuture.runAsync(() -> {}, later).thenCompose(_ -> attempt());
+    }
+
+    /** The call's time has ended the last try, so the server's silence is no sign of overload. */
+    private static KurveException cutShort(KurveException lastReason, KurveException timeout) {
+      return new KurveException(timeout.code(), lastReason.text(), lastReason.cure(), timeout);
     }
 
     /** A server's own reason says more than that the server asked last is down or stands by. */

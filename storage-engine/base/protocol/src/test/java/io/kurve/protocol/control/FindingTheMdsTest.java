@@ -166,6 +166,21 @@ class FindingTheMdsTest extends ControlFixture {
   }
 
   @Test
+  @Tag("slow")
+  void aCallThatEndsDuringItsLastTryHasTheReasonOfTheTryBefore() throws Exception {
+    Standby leader =
+        new Standby(new KurveException(ErrorCode.UNAVAILABLE, "no metaserver yet", "wait"));
+    leader.maxAnswers = 1;
+    MdsClientConfig config = MdsClientConfig.defaults().withCallTimeout(Duration.ofSeconds(4));
+    MdsClient client = opened(new MdsClient(List.of(standby(leader)), identity(Role.CLI), config));
+
+    KurveException failure = failure(client.inspection().status());
+
+    assertThat(failure.code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+    assertThat(failure.oneLine()).isEqualTo("no metaserver yet — wait");
+  }
+
+  @Test
   void oneThatIsSilentDoesNotUseUpTheTimeOfTheOthers() throws Exception {
     // The kernel takes the connection, nobody answers: as with a process that is stopped.
     try (ServerSocket silent = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
@@ -245,6 +260,7 @@ class FindingTheMdsTest extends ControlFixture {
   private static final class Standby implements ClusterInspection {
     final AtomicInteger asked = new AtomicInteger();
     volatile boolean silent;
+    volatile int maxAnswers = Integer.MAX_VALUE;
     volatile int leadsFromAsk = Integer.MAX_VALUE;
     private final KurveException answer;
 
@@ -257,8 +273,9 @@ class FindingTheMdsTest extends ControlFixture {
     }
 
     private <T> CompletionStage<T> refused() {
-      asked.incrementAndGet();
-      return silent ? new CompletableFuture<>() : CompletableFuture.failedFuture(answer);
+      return asked.incrementAndGet() > maxAnswers || silent
+          ? new CompletableFuture<>()
+          : CompletableFuture.failedFuture(answer);
     }
 
     @Override
