@@ -229,11 +229,17 @@ final class SharedCreations {
       try {
         return Stages.await(call.get());
       } catch (KurveException e) {
-        if (e.code() != ErrorCode.UNAVAILABLE
-            || attempt == MAX_ATTEMPTS
-            || !Calls.isAwaitedFor(ATTEMPT_TIME)
+        // An attempt that ends while the MDS still holds the call has an unknown outcome.
+        if ((e.code() != ErrorCode.UNAVAILABLE && e.code() != ErrorCode.UNKNOWN_OUTCOME)
             || !hasOnlyUnfinished(cluster)) {
           throw e;
+        }
+        if (attempt == MAX_ATTEMPTS || !Calls.isAwaitedFor(ATTEMPT_TIME)) {
+          throw new KurveException(
+              e.code(),
+              e.text(),
+              "wait: the operator starts the metaservers with a cluster's first file system; if this lasts, see the KurveCluster's condition MetaserversReady",
+              e);
         }
       }
     }

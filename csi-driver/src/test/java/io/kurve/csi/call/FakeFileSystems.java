@@ -59,7 +59,7 @@ public final class FakeFileSystems {
   public final List<Session> sessions = new ArrayList<>();
   public final Map<String, String> objectStores = new HashMap<>();
 
-  /** By the name of a call, which then fails once. A creation that is UNAVAILABLE goes on. */
+  /** By the name of a call, which then fails once. An unanswered creation goes on. */
   public final Map<String, KurveException> failures = new HashMap<>();
 
   public final List<FileSystemSnapshot> snapshots = new ArrayList<>();
@@ -139,7 +139,9 @@ public final class FakeFileSystems {
   private @Nullable Object answer(String call, Object[] arguments) {
     KurveException failure = failures.remove(call);
     if (failure != null) {
-      if (call.equals("createFileSystem") && failure.code() == ErrorCode.UNAVAILABLE) {
+      if (call.equals("createFileSystem")
+          && (failure.code() == ErrorCode.UNAVAILABLE
+              || failure.code() == ErrorCode.UNKNOWN_OUTCOME)) {
         made.add(new Made((String) arguments[0], (NewFileSystem) arguments[1], State.CREATING));
       }
       throw failure;

@@ -34,6 +34,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SharedControllerTest {
 
@@ -121,9 +122,10 @@ class SharedControllerTest {
         .is(Code.ALREADY_EXISTS, "other parameters");
   }
 
-  @Test
-  void theFirstCreationWaitsUntilTheMetaserversHaveStarted() {
-    cluster.fail("createFileSystem", ErrorCode.UNAVAILABLE, "the MDS is waiting for a metaserver");
+  @ParameterizedTest
+  @EnumSource(names = {"UNAVAILABLE", "UNKNOWN_OUTCOME"})
+  void theFirstCreationWaitsUntilTheMetaserversHaveStarted(ErrorCode code) {
+    cluster.fail("createFileSystem", code, "the MDS is waiting for a metaserver");
 
     assertThat(create()).isEqualTo(HANDLE);
     assertThat(cluster.made).hasSize(1);

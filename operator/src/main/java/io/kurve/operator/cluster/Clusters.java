@@ -416,7 +416,8 @@ public final class Clusters {
     }
     Optional<Answer<List<SharedFileSystem>>> fileSystems =
         status.map(_ -> Answer.of(reconciliation.engine().fileSystems().listFileSystems()));
-    Optional<Finding> metaservers = new Metaservers(reconciliation, fileSystems).apply();
+    Metaservers fileServers = new Metaservers(reconciliation, fileSystems);
+    Optional<Finding> metaservers = fileServers.apply();
     metaservers.ifPresent(finding -> report.find(ClusterConditions.METASERVERS_READY, finding));
     Optional<List<DiskInfo>> registered =
         status.flatMap(_ -> Answer.of(reconciliation.engine().inspection().disks()).value());
@@ -448,7 +449,7 @@ public final class Clusters {
             ? Finding.not(Reason.Recovering, "the PersistentVolumes are being restored")
             : ready);
     report.find(ClusterConditions.METASTORE_READY, servers.seenThroughMds(etcd, ready));
-    report.find(ClusterConditions.HEALTHY, Verdicts.healthy(ready, metaservers, status, own));
+    report.find(ClusterConditions.HEALTHY, Verdicts.healthy(ready, metaservers, fileServers.areFirst(), status, own));
     report.find(ClusterConditions.KERNELS_SUPPORTED, Kernels.of(reconciliation));
     registered.ifPresent(known -> DrainLimits.check(reconciliation, own, known, report));
     report.versions = Verdicts.versions(reconciliation);

@@ -33,6 +33,7 @@ public final class Metaservers {
   private final boolean mdsSupports;
   private final boolean mdsRefuses;
   private final boolean hasNoFileSystem;
+  private final boolean hasOnlyNewFileSystems;
 
   /**
    * @param fileSystems what the MDS has answered in this pass; empty if it was not asked
@@ -44,6 +45,13 @@ public final class Metaservers {
     this.mdsRefuses = fileSystems.filter(Answer::isUnsupported).isPresent();
     // The list includes file systems that are being created, deleted or purged.
     this.hasNoFileSystem = fileSystems.flatMap(Answer::value).filter(List::isEmpty).isPresent();
+    this.hasOnlyNewFileSystems =
+        fileSystems
+            .flatMap(Answer::value)
+            .filter(all ->
+                !all.isEmpty()
+                    && all.stream().allMatch(one -> one.state() == SharedFileSystem.State.CREATING))
+            .isPresent();
   }
 
   /**
@@ -77,6 +85,11 @@ public final class Metaservers {
       }
     }
     return Optional.of(state());
+  }
+
+  /** Whether no metaserver has served yet, so that a missing metaserver is no fault. */
+  boolean areFirst() {
+    return hasOnlyNewFileSystems;
   }
 
   private boolean mdsIsUpToDate() {

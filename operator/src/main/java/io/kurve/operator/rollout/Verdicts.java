@@ -72,6 +72,7 @@ public final class Verdicts {
   public static Finding healthy(
       Finding ready,
       Optional<Finding> metaservers,
+      boolean firstMetaservers,
       Optional<ClusterStatus> status,
       List<KurveDisk> disks) {
     for (KurveDisk disk : disks) {
@@ -84,14 +85,26 @@ public final class Verdicts {
     if (!ready.holds()) {
       return Finding.not(Reason.ClusterNotReady, "see the condition Ready");
     }
-    return status.stream()
-        .flatMap(known -> problems(known).stream())
+    Optional<String> starting =
+        metaservers
+            .filter(finding -> finding.reason() == Reason.MetaserversStarting)
+            .map(Finding::message);
+    boolean expected = firstMetaservers && starting.isPresent();
+    return lines(
+            status.stream()
+                .flatMap(known -> known.reasons().stream())
+                .filter(reason -> !expected || !reason.code().equals("FILE_SYSTEM_UNSERVED")))
+        .stream()
         .findFirst()
         .map(problem -> Finding.not(Reason.Degraded, problem))
         .or(() ->
-            metaservers
-                .filter(finding -> finding.reason() == Reason.MetaserversStarting)
-                .map(finding -> Finding.not(Reason.PodNotReady, finding.message())))
+            starting.map(why ->
+                expected
+                    ? Finding.not(
+                        Reason.MetaserversStarting,
+                        "the first shared file system is waiting for the metaservers to start: "
+                            + why)
+                    : Finding.not(Reason.PodNotReady, why)))
         .orElse(Finding.good("no problems found"));
   }
 

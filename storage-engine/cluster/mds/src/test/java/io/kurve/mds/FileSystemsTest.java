@@ -183,6 +183,7 @@ class FileSystemsTest {
     long id = all().getFirst().id();
     assertThat(code(files().locate(id))).isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(reasons()).containsExactly("FILE_SYSTEM_UNSERVED");
+    assertThat(cluster.status().reasons().getFirst().cure()).startsWith("on Kubernetes, wait");
 
     cluster.await(files().deleteFileSystem(id, HOUR, false));
     cluster.until(() -> all().isEmpty());

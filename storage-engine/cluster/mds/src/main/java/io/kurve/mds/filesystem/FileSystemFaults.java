@@ -49,6 +49,16 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
       return Optional.empty();
     }
     Optional<String> holder = assignments.holder(record).map(Provisioning.Publication::host);
+    if (holder.isEmpty()
+        && record.phase() instanceof Phase.Creating
+        && assignments.metaservers().available().isEmpty()) {
+      return Optional.of(
+          new Fault(
+              Kind.UNSERVED,
+              record.name(),
+              "the new " + subject(record) + " is waiting for a metaserver",
+              "on Kubernetes, wait: the operator starts the metaservers with the first file system; elsewhere, run a metaserver"));
+    }
     return Optional.of(
         new Fault(
             Kind.UNSERVED,
