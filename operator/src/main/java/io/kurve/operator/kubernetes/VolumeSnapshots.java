@@ -115,6 +115,17 @@ public final class VolumeSnapshots {
         .toList();
   }
 
+  /** Whether the snapshotter has yet to record the handle of a snapshot that it is taking. */
+  public boolean awaitHandle(ClusterId cluster) {
+    return OptionalKinds.stream(kind(CONTENT))
+        .orElseGet(Stream::empty)
+        .anyMatch(content ->
+            text(content, "spec", "source", "volumeHandle").startsWith(cluster + ":")
+                && !content.isMarkedForDeletion()
+                && text(content, "status", "snapshotHandle").isEmpty()
+                && text(content, "status", "error", "message").isEmpty());
+  }
+
   /**
    * Creates the missing objects. If another VolumeSnapshot has taken the name, the snapshot becomes
    * {@code NAME-recovered-ID}.

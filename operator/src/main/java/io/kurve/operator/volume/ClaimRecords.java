@@ -146,7 +146,10 @@ public final class ClaimRecords {
         .filter(key -> !plan.records().containsKey(key))
         .gather(Gatherers.windowFixed(SavedClaim.MAX_CHANGES))
         .forEach(removed -> Stages.await(mds.saveClaims(List.of(), removed).thenApply(_ -> true)));
-    Stages.await(mds.saveClaims(List.of(), List.of()).thenApply(_ -> true));
+    // An empty call tells the MDS that no record is missing, which makes its copies current.
+    if (!volumes.areIncomplete() && !snapshots.areIncomplete()) {
+      Stages.await(mds.saveClaims(List.of(), List.of()).thenApply(_ -> true));
+    }
     return plan;
   }
 

@@ -24,15 +24,23 @@ final class SavedSnapshots {
   private final VolumeSnapshots objects;
   private final List<VolumeSnapshots.Published> present;
   private final Set<String> presentHandles;
+  private final boolean incomplete;
   private @Nullable Set<String> existing;
 
   SavedSnapshots(Reconciliation reconciliation) {
     this.reconciliation = reconciliation;
     this.client = reconciliation.client();
     this.objects = new VolumeSnapshots(client);
+    // First, so that a handle that appears between the two lists is not missed by both.
+    this.incomplete = objects.awaitHandle(reconciliation.id());
     this.present = objects.published(reconciliation.id());
     this.presentHandles =
         present.stream().map(VolumeSnapshots.Published::handle).collect(Collectors.toSet());
+  }
+
+  /** Whether the MDS may have a snapshot for which {@link #records} has no record yet. */
+  boolean areIncomplete() {
+    return incomplete;
   }
 
   Stream<SavedClaim> records(String stamp) {

@@ -41,7 +41,8 @@ public final class SavedVolumes {
   private final Templates templates;
   private final List<PersistentVolume> volumes;
   private final Map<String, List<PersistentVolume>> byHandle;
-  private @Nullable Set<String> existing;
+  private @Nullable Map<String, String> namesByHandle;
+  private @Nullable Set<String> lastingClaims;
 
   /** The stored JSON. Its keys never change. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -99,22 +100,12 @@ public final class SavedVolumes {
   }
 
   Stream<SavedClaim> records(String stamp) {
-    // A claim that a pod owns ends with that pod.
-    Set<String> lasting =
-        volumes.isEmpty()
-            ? Set.of()
-            : Pages.stream(client.persistentVolumeClaims().inAnyNamespace())
-                .filter(claim ->
-                    claim.getMetadata().getOwnerReferences().stream()
-                        .noneMatch(owner -> owner.getKind().equals("Pod")))
-                .map(claim -> claim.getMetadata().getUid())
-                .collect(Collectors.toSet());
     return volumes.stream()
         .filter(volume -> volume.getSpec().getClaimRef() != null)
         .flatMap(volume -> {
           ObjectReference claim = volume.getSpec().getClaimRef();
           boolean reserved = isReserved(volume);
-          return reserved || lasting.contains(claim.getUid())
+          return reserved || lastingClaims().contains(claim.getUid())
               ? Stream.of(
                   new SavedClaim(
                       SavedClaim.Kind.VOLUME,
@@ -125,6 +116,30 @@ public final class SavedVolumes {
                       client.getKubernetesSerialization().asJson(Details.of(volume))))
               : Stream.empty();
         });
+  }
+
+  /** The claims' UIDs. A claim that a pod owns ends with that pod, and is left out. */
+  private Set<String> lastingClaims() {
+    if (lastingClaims == null) {
+      lastingClaims =
+          Pages.stream(client.persistentVolumeClaims().inAnyNamespace())
+              .filter(claim ->
+                  claim.getMetadata().getOwnerReferences().stream()
+                      .noneMatch(owner -> owner.getKind().equals("Pod")))
+              .map(claim -> claim.getMetadata().getUid())
+              .collect(Collectors.toSet());
+    }
+    return lastingClaims;
+  }
+
+  /**
+   * Whether the driver has created a claim's volume, whose PersistentVolume is still to come. The
+   * provisioner names a volume after its claim's UID.
+   */
+  boolean areIncomplete() {
+    return namesByHandle().entrySet().stream()
+        .filter(volume -> !byHandle.containsKey(volume.getKey()))
+        .anyMatch(volume -> lastingClaims().contains(volume.getValue().replaceFirst("^pvc-", "")));
   }
 
   private static boolean isReserved(PersistentVolume volume) {
@@ -152,7 +167,7 @@ public final class SavedVolumes {
 
     if (byHandle.getOrDefault(details.handle(), List.of()).stream()
             .anyMatch(volume -> standsFor(volume, record, details))
-        || !existing().contains(details.handle())) {
+        || !namesByHandle().containsKey(details.handle())) {
       return new RestoreOutcome.Settled();
     }
     Optional<String> obstacle =
@@ -219,17 +234,17 @@ public final class SavedVolumes {
             .map(KurveException::text);
   }
 
-  private Set<String> existing() {
-    if (existing == null) {
-      existing =
+  /** The names of the volumes and file systems that the MDS has. */
+  private Map<String, String> namesByHandle() {
+    if (namesByHandle == null) {
+      namesByHandle =
           VolumeNames.byHandle(
-                  reconciliation.id(),
-                  Stages.await(reconciliation.engine().provisioning().allProvisioned()),
-                  Stages.await(reconciliation.engine().fileSystems().listFileSystems()).stream()
-                      .filter(one -> one.state() == SharedFileSystem.State.READY)
-                      .toList())
-              .keySet();
+              reconciliation.id(),
+              Stages.await(reconciliation.engine().provisioning().allProvisioned()),
+              Stages.await(reconciliation.engine().fileSystems().listFileSystems()).stream()
+                  .filter(one -> one.state() == SharedFileSystem.State.READY)
+                  .toList());
     }
-    return existing;
+    return namesByHandle;
   }
 }

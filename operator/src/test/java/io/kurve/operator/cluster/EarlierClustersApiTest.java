@@ -67,8 +67,6 @@ class EarlierClustersApiTest extends WorldFixture {
   void aNewSecretKeepsAnIntactEtcdAndBringsALostPersistentVolumeBack() {
     ready();
     String id = world.cluster().getStatus().clusterId();
-    world.engine.volumes.put(
-        "v", world.engine.made(new NewVolume(world.name, 1 << 30, 512, false)));
     world.create(
         "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
             .formatted(world.name));
@@ -81,13 +79,20 @@ class EarlierClustersApiTest extends WorldFixture {
             .require()
             .getMetadata()
             .getUid();
+    world.engine.volumes.put(
+        "v", world.engine.made(new NewVolume("pvc-" + uid, 1 << 30, 512, false)));
+    int rounds = world.engine.completeClaimRounds;
+    world.later = Duration.ofSeconds(11);
+    world.passes(1);
+    assertThat(world.engine.completeClaimRounds).as("without the PersistentVolume").isEqualTo(rounds);
     world.create(
         "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s}, spec: {accessModes: [ReadWriteOnce], mountOptions: [noatime], capacity: {storage: 1Gi}, claimRef: {namespace: %1$s, name: data, uid: %3$s}, csi: {driver: csi.kurve.io, fsType: xfs, volumeHandle: '%2$s:1'}}}"
             .formatted(world.name, id, uid));
     var volume = world.admin.persistentVolumes().withName(world.name);
     PersistentVolumeSpec before = volume.require().getSpec();
-    world.later = Duration.ofSeconds(20);
+    world.later = Duration.ofSeconds(22);
     world.passes(1);
+    assertThat(world.engine.completeClaimRounds).isEqualTo(rounds + 1);
 
     deleteVolume();
     world.owned().all(Secret.class).forEach(world.owned()::delete);

@@ -144,6 +144,7 @@ public final class FakeEngine implements Engine {
   List<ClusterInspection.Reason> troubles = List.of();
   BooleanSupplier mdsRuns = () -> false;
   boolean refusesClaims;
+  int completeClaimRounds;
   Consumer<StoreId> beforeFormat = _ -> {};
   Runnable beforeFence = () -> {};
   int replicas = 3;
@@ -321,6 +322,9 @@ public final class FakeEngine implements Engine {
         ((List<?>) arguments[0])
             .stream().map(SavedClaim.class::cast).forEach(claim -> claims.put(claim.key(), claim));
         ((List<?>) arguments[1]).forEach(claims::remove);
+        if (arguments[0].equals(List.of()) && arguments[1].equals(List.of())) {
+          completeClaimRounds++;
+        }
         yield true;
       }
       case "copysets" ->

@@ -87,6 +87,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -247,7 +248,13 @@ final class LeaderServices {
                 VolumeRecord.class,
                 SnapshotRecord.class,
                 FileSystemRecord.class,
-                FileSystemSnapshotRecord.class));
+                FileSystemSnapshotRecord.class),
+            () ->
+                Stream.concat(
+                    context.table(VolumeTable.class).volumes().values().stream()
+                        .map(one -> one.record().requestId()),
+                    context.table(FileSystemTable.class).all().stream()
+                        .map(one -> one.origin().requestId())));
     this.copies = new DiskCopyWriter(context, detector, this::isNewestForMost, claimRounds);
     this.services =
         new MdsServices(

@@ -8,8 +8,10 @@ import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.DiskCopies.CopyStatus;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.Volume;
 import io.kurve.mds.backup.MetadataCopy;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -170,6 +172,24 @@ final class DiskCopyWriterTest {
     endRoundOfClaims();
 
     assertThat(cluster.status().metadataCopies().current()).isTrue();
+  }
+
+  @Test
+  void aCopyIsNotCurrentWhileTheOperatorIsDownAndAVolumeOfKubernetesHasNoClaim() {
+    cluster.await(
+        cluster
+            .mds
+            .services()
+            .provisioning()
+            .provision("csi/pvc-1", VolumeFixture.request("pvc-1", 16 * MIB), Optional.empty()));
+    cluster.killMdsAndRestart();
+    cluster.run(Duration.ofMinutes(1));
+    assertThat(cluster.status().metadataCopies().current()).isFalse();
+
+    SavedClaim claim = new SavedClaim(SavedClaim.Kind.VOLUME, "shop", "a", "stamp", false, "{}");
+    cluster.await(cluster.mds.services().provisioning().saveClaims(List.of(claim), List.of()));
+    cluster.killMdsAndRestart();
+    cluster.awaitCurrentCopies();
   }
 
   private void endRoundOfClaims() {
