@@ -9,6 +9,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.etcd.EtcdVolumes;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
@@ -18,7 +19,6 @@ import io.kurve.operator.reconcile.OperatorContext;
 import io.kurve.operator.reconcile.Report;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -26,7 +26,6 @@ import java.util.stream.Stream;
  * ordered.
  */
 record ClusterIdentity(OperatorContext context, KurveCluster cluster, Owned owned, Report report) {
-  private static final Pattern ETCD_FOLDER = Pattern.compile("/([0-9a-f-]{36})/etcd$");
 
   /** If the result is empty, the report says why. */
   Optional<ClusterSecret> secret() {
@@ -127,9 +126,7 @@ record ClusterIdentity(OperatorContext context, KurveCluster cluster, Owned owne
 
   private Optional<String> idOfRetainedEtcd() {
     return owned.of(PersistentVolume.class, PodRole.ETCD).stream()
-        .flatMap(volume -> Stream.ofNullable(volume.getSpec().getHostPath()))
-        .flatMap(folder -> ETCD_FOLDER.matcher(folder.getPath()).results())
-        .map(match -> match.group(1))
+        .flatMap(volume -> EtcdVolumes.clusterIdOf(volume).stream())
         .findFirst();
   }
 

@@ -26,6 +26,7 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.etcd.EtcdSecrets;
+import io.kurve.operator.etcd.EtcdVolumes;
 import io.kurve.operator.etcd.ServiceAddresses;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
@@ -36,10 +37,10 @@ import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.pool.PoolObjects;
 import io.kurve.operator.reconcile.ClusterSecret;
 import io.kurve.operator.reconcile.DiskOwnership;
-import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.tls.ClusterTls;
 import io.kurve.operator.volume.SavedVolumes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  * disks, metadata and key only if it says Wipe.
  */
 public final class Teardown {
+
+  /** On a volume claim, the id of the cluster that has created the claim. */
+  private static final String CREATED_FOR = "kurve.io/created-for";
 
   private static final List<String> LAST_TO_GO =
       List.of(PodRole.DISK_AGENT.label(), PodRole.CACHE_CLEANER.label());
@@ -186,13 +190,9 @@ public final class Teardown {
     owned.all(Service.class).forEach(owned::delete);
     new ServiceAddresses(reconciliation).publish();
     owned.all(PodDisruptionBudget.class).forEach(owned::delete);
-    for (PodRole role :
-        wipe
-            ? List.of(PodRole.CHUNKSERVER, PodRole.CLAIM_AGENT, PodRole.ETCD)
-            : List.of(PodRole.CHUNKSERVER)) {
-      owned.of(PersistentVolumeClaim.class, role).forEach(owned::delete);
-      owned.of(PersistentVolume.class, role).forEach(owned::delete);
-    }
+    // These volumes only point to the disks.
+    owned.of(PersistentVolumeClaim.class, PodRole.CHUNKSERVER).forEach(owned::delete);
+    owned.of(PersistentVolume.class, PodRole.CHUNKSERVER).forEach(owned::delete);
     Pages.all(
             reconciliation
                 .client()
@@ -201,6 +201,8 @@ public final class Teardown {
         .forEach(mirror -> reconciliation.client().resource(mirror).delete());
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
+      new EtcdVolumes(reconciliation).deleteOwn();
+      deleteEmptyClaims();
       new SavedVolumes(reconciliation).deleteReserved();
       ObjectStores.deleteCopies(reconciliation);
       tls.delete();
@@ -212,14 +214,46 @@ public final class Teardown {
     return Optional.empty();
   }
 
+  /**
+   * A claim's labels have only the cluster's name, which an earlier cluster may have had. A claim
+   * that this cluster has not taken as a disk therefore stays, unless it never got a volume.
+   */
+  private void deleteEmptyClaims() {
+    List<String> kept = new ArrayList<>();
+    for (PersistentVolumeClaim claim : owned.of(PersistentVolumeClaim.class, PodRole.CLAIM_AGENT)) {
+      if (claim.getSpec().getVolumeName() == null
+          && reconciliation
+              .id()
+              .toString()
+              .equals(claim.getMetadata().getAnnotations().get(CREATED_FOR))) {
+        owned.delete(claim);
+      } else if (!claim.isMarkedForDeletion()) {
+        kept.add(Owned.name(claim));
+      }
+    }
+    if (!kept.isEmpty()) {
+      reconciliation
+          .context()
+          .statuses()
+          .tellOnce(
+              reconciliation.cluster(),
+              Reason.Wiping,
+              "the wipe keeps the claims that are not known to hold this cluster's data: %s — if nobody needs their data, delete these claims"
+                  .formatted(String.join(", ", kept)),
+              reconciliation.cluster().getMetadata().getUid());
+    }
+  }
+
   /** What is on a disk says whose it is: its object can go. */
   private Optional<Finding> releaseDisks(boolean wipe) {
     Map<String, DiskAgent> agents = reconciliation.agents();
     boolean last = Pages.all(reconciliation.client().resources(KurveCluster.class)).size() <= 1;
     for (KurveDisk disk : Pages.all(reconciliation.client().resources(KurveDisk.class))) {
       Optional<KurveDisk.Claim> claim = DiskOwnership.ownClaim(reconciliation, disk);
-      // A volume claim is deleted instead.
-      if (wipe && claim.isPresent() && !DiskSites.isOnClaim(disk)) {
+      String volumeClaim = disk.getSpec().volumeClaim();
+      if (wipe && claim.isPresent() && volumeClaim != null) {
+        owned.named(PersistentVolumeClaim.class, volumeClaim).ifPresent(owned::delete);
+      } else if (wipe && claim.isPresent()) {
         Optional<String> why = wipe(agents.get(disk.getSpec().node()), disk, claim.get());
         if (why.isPresent()) {
           return Optional.of(

@@ -1,6 +1,7 @@
 package io.kurve.operator.etcd;
 
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -25,7 +26,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The volumes of etcd's members (ADR 067). A volume in a node's folder follows a change of {@code
@@ -41,6 +44,7 @@ public final class EtcdVolumes {
   private static final int EXIT_VOLATILE_WITH_DATA = 5;
 
   private static final int EXIT_NOT_WRITABLE = 6;
+  private static final Pattern FOLDER = Pattern.compile("/([0-9a-f-]{36})/etcd$");
 
   private final Reconciliation reconciliation;
   private final Owned owned;
@@ -150,6 +154,31 @@ public final class EtcdVolumes {
     volumeOf(pod).ifPresent(owned::delete);
     owned.named(PersistentVolumeClaim.class, Manifests.volumeName(pod)).ifPresent(owned::delete);
     owned.named(Pod.class, pod).ifPresent(owned::delete);
+  }
+
+  /** Deletes the members' claims and volumes, except for folders of another cluster's id. */
+  public void deleteOwn() {
+    List<String> foreign =
+        owned.of(PersistentVolume.class, PodRole.ETCD).stream()
+            .filter(volume ->
+                clusterIdOf(volume)
+                    .filter(id -> !id.equals(reconciliation.id().toString()))
+                    .isPresent())
+            .map(Owned::name)
+            .toList();
+    // A local volume has the name of its claim.
+    Stream.<HasMetadata>concat(
+            owned.of(PersistentVolumeClaim.class, PodRole.ETCD).stream(),
+            owned.of(PersistentVolume.class, PodRole.ETCD).stream())
+        .filter(object -> !foreign.contains(Owned.name(object)))
+        .forEach(owned::delete);
+  }
+
+  /** The id in the path of a member's folder. Empty for other volumes. */
+  public static Optional<String> clusterIdOf(PersistentVolume volume) {
+    return Optional.ofNullable(volume.getSpec().getHostPath())
+        .flatMap(folder -> FOLDER.matcher(folder.getPath()).results().findFirst())
+        .map(match -> match.group(1));
   }
 
   private Optional<PersistentVolume> volumeOf(String pod) {

@@ -3,6 +3,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: "${claim}"
   labels: {kurve.io/role: "${role}"}
+  annotations: {kurve.io/created-for: "${clusterId}"}
 spec:
   accessModes: [ReadWriteOnce]
   volumeMode: Block
