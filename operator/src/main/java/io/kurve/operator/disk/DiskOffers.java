@@ -10,6 +10,7 @@ import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.ClusterConditions;
+import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
@@ -23,6 +24,8 @@ import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -42,7 +45,7 @@ final class DiskOffers {
 
   void offer(KurveDisk disk) {
     String node = disk.getSpec().node();
-    if (survey.mayBeSwapped(disk)) {
+    if (disk.getSpec().confirmWipe() != null && survey.mayBeSwapped(disk)) {
       statuses.useUpConfirmation(disk);
     }
     if (!sightings.answered(disk)) {
@@ -65,9 +68,28 @@ final class DiskOffers {
             .<Choice>map(name -> new Choice.Selected(survey.volumes().poolOf(name), true))
             .orElseGet(() -> survey.choose(node, now));
     switch (choice) {
-      case Choice.NotSelected(String why) -> leave(disk, Reason.NotSelected, why);
+      case Choice.NotSelected(String why) -> {
+        if (disk.getSpec().confirmWipe() != null && !isSelectedByAnyCluster(node, now)) {
+          statuses.useUpConfirmation(disk);
+        }
+        leave(disk, Reason.NotSelected, why);
+      }
       case Choice.Selected selected -> take(disk, now, domain, selected);
     }
+  }
+
+  private boolean isSelectedByAnyCluster(String node, FoundDisk now) {
+    Selection.OnNode disk = survey.onNode(node, now);
+    return Pages.stream(reconciliation.client().resources(KurveCluster.class))
+        .map(KurveCluster::getSpec)
+        .filter(spec ->
+            disk.labels()
+                .entrySet()
+                .containsAll(
+                    Objects.requireNonNullElse(
+                            spec.chunkservers().nodeSelector(), Map.<String, String>of())
+                        .entrySet()))
+        .anyMatch(spec -> Selection.choose(spec, disk) instanceof Choice.Selected);
   }
 
   /** A confirmation was given for what the disk was then, and must not wait for a later day. */
@@ -96,10 +118,12 @@ final class DiskOffers {
             ? Optional.empty()
             : new StorageNodes(survey).objectionTo(disk.getSpec().node());
     if (unwanted.isPresent()) {
+      statuses.useUpConfirmation(disk);
       leave(disk, Reason.NotSelected, unwanted.get());
     } else if (now.store().isEmpty()
         && !selected.byName()
         && hasForeignVolumes(disk.getSpec().node())) {
+      statuses.useUpConfirmation(disk);
       leave(
           disk,
           Reason.NotSelected,
@@ -295,7 +319,8 @@ final class DiskOffers {
   }
 
   private static String remedy(KurveDisk disk, ObstacleKind kind) {
-    String confirm = "if the contents may be destroyed: " + confirmation(disk);
+    String confirm =
+        "if the disk is selected and its contents may be destroyed: " + confirmation(disk);
     return switch (kind) {
       case PARTITION_TABLE -> "to use one partition, select that by its full byId name; " + confirm;
       case FILE_SYSTEM, LVM -> confirm;

@@ -117,7 +117,11 @@ record DiskSurvey(
       return DiskOwnership.isOfOwnVolume(reconciliation, disk) && volumes.isDeleted(volumeClaim);
     }
     Node node = nodes.get(disk.getSpec().node());
-    return node != null && !Nodes.isReady(node) && !sightings.answered(disk);
+    // Another machine may take the name of a deleted Node.
+    return !sightings.answered(disk)
+        && (node == null
+            ? reconciliation.node(disk.getSpec().node()).isEmpty()
+            : !Nodes.isReady(node));
   }
 
   Optional<DiskInfo> registration(Predicate<StoreId> store) {

@@ -110,6 +110,28 @@ class DisksApiTest extends WorldFixture {
     assertThat(world.disk(2, shared).getSpec().confirmWipe()).isNull();
   }
 
+  @Test
+  @Tag("long")
+  void aConfirmationDoesNotWaitForALaterSelectorOrAnotherMachine() {
+    String used = world.serial(7);
+    Optional<Obstacle> data = Optional.of(new Obstacle(ObstacleKind.FILE_SYSTEM, "ext4"));
+    ready();
+    world.change("{'chunkservers':{'devices':[{'serial':'other'}]}}");
+    world.plug(1, FakeEngine.disk(used, data, Optional.empty()));
+    world.plug(2, FakeEngine.disk(used, data, Optional.empty()));
+    world.passes(1);
+
+    confirm(1, used);
+    confirm(2, used);
+    world.deleteNode(2);
+    world.passes(1);
+    world.change("{'chunkservers':{'devices':[{'filter':{}}]}}");
+    world.addNode(2);
+    world.passes(3);
+
+    assertThat(world.engine.orders).isEmpty();
+  }
+
   private void confirm(int node, String serial) {
     world.patch(
         KurveDisk.class,
