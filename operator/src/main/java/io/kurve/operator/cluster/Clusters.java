@@ -227,6 +227,11 @@ public final class Clusters {
   }
 
   private boolean reconcile(KurveCluster cluster, Report report) {
+    if (cluster.getStatus() == null) {
+      SpentAnnotations.markAll(context.client(), cluster);
+    } else {
+      SpentAnnotations.removeOutdatedMarks(context.client(), cluster);
+    }
     Optional<ClusterSecret> secret =
         checkMesh(cluster, report)
             ? new ClusterIdentity(context, cluster, owned(cluster), report).secret()
@@ -410,6 +415,7 @@ public final class Clusters {
     Optional<ClusterStatus> status = answer.value();
     if (status.isPresent()) {
       secret.withdrawOrder(context);
+      SpentAnnotations.markAll(context.client(), reconciliation.cluster());
       VolumeHosts.ensure(reconciliation);
       // The pod of a dead node stays ready for a minute. An MDS that answers proves the majority.
       new EtcdVolumes(reconciliation).leaveDepartedNodes(memory.members(), false);

@@ -108,6 +108,14 @@ record RecoveryAnnotations(
   }
 
   String remedyWhileWaiting() {
+    Optional<String> spent =
+        SpentAnnotations.NAMES.stream()
+            .filter(name -> SpentAnnotations.isSpent(annotations, name))
+            .findFirst();
+    if (spent.isPresent()) {
+      return "wait, and start the nodes that are down; the annotation %s is from before this recovery and is ignored; only if it is true again: kubectl annotate kurvecluster/%s %s-"
+          .formatted(spent.get(), cluster, SpentAnnotations.markOf(spent.get()));
+    }
     return hasInvalidName()
         ? "correct the annotation %s: it takes the names of disks, separated by commas"
             .formatted(LOST)
@@ -127,6 +135,8 @@ record RecoveryAnnotations(
   }
 
   private String value(String annotation) {
-    return annotations.getOrDefault(annotation, "").strip();
+    return SpentAnnotations.isSpent(annotations, annotation)
+        ? ""
+        : annotations.getOrDefault(annotation, "").strip();
   }
 }

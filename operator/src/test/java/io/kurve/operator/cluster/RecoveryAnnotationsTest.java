@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.id.ClusterId;
 import io.kurve.operator.api.Reason;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -40,6 +41,23 @@ final class RecoveryAnnotationsTest {
     assertThat(of(Map.of()).withoutOrder()).isEmpty();
     assertThat(of(ORDERED).refusal(false, false)).isPresent();
     assertThat(of(ORDERED).refusal(false, true)).isEmpty();
+  }
+
+  @Test
+  void rule60AnAnnotationThatPermitsALossCountsOnlyWhileItDiffersFromItsMark() {
+    Map<String, String> annotations =
+        new HashMap<>(
+            Map.of(
+                "kurve.io/lost-disks", "a",
+                "kurve.io/lost-disks-spent", "a",
+                "kurve.io/accept-loss", "true",
+                "kurve.io/accept-loss-spent", "true"));
+    assertThat(of(annotations).mdsOptions()).isEqualTo("--from-disks");
+    assertThat(of(annotations).remedyWhileWaiting()).endsWith("kurve.io/lost-disks-spent-");
+
+    annotations.put(RecoveryAnnotations.LOST, "b");
+    assertThat(of(annotations).mdsOptions()).isEqualTo("--from-disks --lost b");
+    assertThat(of(annotations).remedyWhileWaiting()).endsWith("kurve.io/accept-loss-spent-");
   }
 
   @Test
