@@ -509,6 +509,7 @@ public final class Clusters {
       Report report,
       ClaimRecords records,
       int format) {
+    new EarlierPublications(reconciliation).end(secret);
     if (format < ClusterFormat.WITH_METADATA_COPIES
         || records.synchronize(reconciliation, secret.claimStamp(), report)) {
       secret.recordRestoredClaims(context);

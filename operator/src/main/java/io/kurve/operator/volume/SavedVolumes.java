@@ -5,13 +5,11 @@ import io.fabric8.kubernetes.api.model.ObjectReference;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeSpec;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeHandle;
-import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.Templates;
@@ -21,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -170,13 +167,6 @@ public final class SavedVolumes {
         || !namesByHandle().containsKey(details.handle())) {
       return new RestoreOutcome.Settled();
     }
-    Optional<String> obstacle =
-        FileSystemHandle.parse(details.handle())
-            .filter(_ -> !byHandle.containsKey(details.handle()))
-            .flatMap(this::forgetEarlierNodes);
-    if (obstacle.isPresent()) {
-      return new RestoreOutcome.Pending(obstacle.get());
-    }
     Map<String, Object> values = new HashMap<>();
     templates
         .tree(details)
@@ -216,22 +206,6 @@ public final class SavedVolumes {
         || (claim != null
             && record.namespace().equals(claim.getNamespace())
             && record.name().equals(claim.getName()));
-  }
-
-  /**
-   * A file system keeps its own list of nodes, which no VolumeAttachment would ever end. Empty on
-   * success.
-   */
-  private Optional<String> forgetEarlierNodes(FileSystemHandle handle) {
-    SharedFileSystem fileSystem = handle.resolve(reconciliation.engine().fileSystems());
-    return fileSystem.report().filter(SharedFileSystem.Report::serving).isEmpty()
-        ? Optional.of("no metaserver serves it yet")
-        : Answer.failureOf(
-                reconciliation
-                    .engine()
-                    .fileSystemAccess()
-                    .unpublish(fileSystem.id(), Optional.empty()))
-            .map(KurveException::text);
   }
 
   /** The names of the volumes and file systems that the MDS has. */

@@ -1,5 +1,15 @@
 package io.kurve.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
+import io.fabric8.kubernetes.api.model.Secret;
+import java.util.Optional;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import java.util.List;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.Provisioning.Access;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Tag;
 import io.kurve.operator.api.KurveCluster;
@@ -28,6 +38,57 @@ class RecoveriesApiTest extends WorldFixture {
     annotate("'kurve.io/accept-loss':'true'");
     world.passes(1);
     assertThat(mdsOptions()).isEqualTo("--from-disks --lost cs-1 --accept-loss");
+  }
+
+  @Test
+  void aRestoredSecretEndsThePublicationsThatHaveNoVolumeAttachment() {
+    ready();
+    publish("left");
+    Provisioned attached = publish("attached");
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, csi: {driver: csi.kurve.io, volumeHandle: '%s:%d'}}}"
+            .formatted(world.name, world.cluster().getStatus().clusterId(), attached.volume().id().value()));
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %1$s}, spec: {attacher: csi.kurve.io, nodeName: %2$s, source: {persistentVolumeName: %1$s}}}"
+            .formatted(world.name, world.node(1)));
+    world.engine.serve(9, "files", Optional.empty());
+    world.engine.admitted.put(world.node(1), false);
+    world.passes(1);
+    assertThat(published()).as("in the same Kubernetes").containsExactly("attached", "left");
+
+    Secret secret = ClusterSecret.find(world.context, world.name).orElseThrow().secret();
+    world.admin.resource(secret).delete();
+    secret.getMetadata().setResourceVersion(null);
+    secret.getMetadata().setUid(null);
+    world.admin.resource(secret).create();
+    world.engine.beforeFence =
+        () -> {
+          throw new KurveException(ErrorCode.UNAVAILABLE, "no quorum", "wait");
+        };
+    world.passes(1);
+    world.engine.beforeFence = () -> {};
+    world.restartOperatorIn(Optional.empty());
+    world.passes(1);
+
+    assertThat(published()).containsExactly("attached");
+    assertThat(world.engine.admitted).isEmpty();
+    assertThat(world.secretKeys()).doesNotContain("earlier-publications");
+    world.admin.resources(VolumeAttachment.class).withName(world.name).delete();
+  }
+
+  private Provisioned publish(String name) {
+    Provisioned made = world.engine.made(new NewVolume(name, 1 << 30, 512, false));
+    Publication publication = new Publication(1, world.node(1), new Access(false, false));
+    world.engine.volumes.put(
+        name, new Provisioned(made.use(), Optional.empty(), false, 1, List.of(publication)));
+    return made;
+  }
+
+  private List<String> published() {
+    return world.engine.volumes.values().stream()
+        .filter(one -> !one.publications().isEmpty())
+        .map(one -> one.volume().name())
+        .toList();
   }
 
   private void orderDuringAnOutage() {
