@@ -402,6 +402,7 @@ public final class Clusters {
             .reconcile();
     var _ = new DiskVolumes(reconciliation).apply(own);
     Chunkservers.apply(reconciliation, own, Optional.empty(), Optional.empty());
+    Roll.unblock(reconciliation);
   }
 
   private void serve(

@@ -66,26 +66,12 @@ public final class Roll {
   public Finding step() {
     List<Pod> outdated = new ArrayList<>();
     List<String> awaited = new ArrayList<>();
-    List<StatefulSet> sets =
-        Stream.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)
-            .flatMap(role -> reconciliation.owned().of(StatefulSet.class, role).stream())
-            .toList();
+    List<StatefulSet> sets = sets(reconciliation.owned());
     sets.forEach(set -> sort(reconciliation.owned(), set, outdated, awaited));
     String left = Count.of(outdated.size(), "pod needs", "pods need") + " to be replaced; ";
-    Optional<Pod> dead =
-        outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
-    if (dead.isPresent()) {
-      reconciliation.owned().delete(dead.get());
-      return Finding.not(
-          Reason.Rolling,
-          left + Owned.name(dead.get()) + " is not running and is being replaced now");
-    }
-    Optional<Pod> stale = blockingEtcdMembers().filter(outdated::contains).findFirst();
-    if (stale.isPresent()) {
-      String why = deleteAsSeen(stale.get()).orElse("it is being replaced now");
-      return Finding.not(
-          Reason.Rolling,
-          left + Owned.name(stale.get()) + " has a former address of a Service; " + why);
+    Optional<String> unblocked = replaceBlocking(reconciliation, outdated);
+    if (unblocked.isPresent()) {
+      return Finding.not(Reason.Rolling, left + unblocked.get());
     }
     Optional<Finding> drain = finishDrain();
     if (drain.isPresent()) {
@@ -111,12 +97,45 @@ public final class Roll {
             () -> Finding.not(Reason.Rolling, left + Owned.name(next) + " is being replaced now"));
   }
 
-  private Stream<Pod> blockingEtcdMembers() {
+  /**
+   * The part of a step that needs no MDS. A recovery from the disks takes only this part, because
+   * the recovery may be waiting for such a pod.
+   */
+  public static void unblock(Reconciliation reconciliation) {
+    Owned owned = reconciliation.owned();
+    List<Pod> outdated = new ArrayList<>();
+    sets(owned).forEach(set -> sort(owned, set, outdated, new ArrayList<>()));
+    var _ = replaceBlocking(reconciliation, outdated);
+  }
+
+  private static List<StatefulSet> sets(Owned owned) {
+    return Stream.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)
+        .flatMap(role -> owned.of(StatefulSet.class, role).stream())
+        .toList();
+  }
+
+  /** Deletes one pod that does not run, or that keeps etcd from a majority. Says which. */
+  private static Optional<String> replaceBlocking(Reconciliation reconciliation, List<Pod> outdated) {
+    Optional<Pod> dead = outdated.stream().filter(pod -> !Pods.isRunning(pod) && !reconciliation.isCordoned(pod.getSpec().getNodeName())).findFirst();
+    if (dead.isPresent()) {
+      reconciliation.owned().delete(dead.get());
+      return Optional.of(Owned.name(dead.get()) + " is not running and is being replaced now");
+    }
+    return blockingEtcdMembers(reconciliation)
+        .filter(outdated::contains)
+        .findFirst()
+        .map(stale ->
+            Owned.name(stale)
+                + " has a former address of a Service; "
+                + deleteAsSeen(reconciliation, stale).orElse("it is being replaced now"));
+  }
+
+  private static Stream<Pod> blockingEtcdMembers(Reconciliation reconciliation) {
     List<Pod> members = reconciliation.owned().of(Pod.class, PodRole.ETCD);
     Instant now = reconciliation.context().clock().instant();
     return reconciliation.owned().of(StatefulSet.class, PodRole.ETCD).stream()
         .flatMap(set -> StaleAliases.blocking(set, members, now).stream())
-        .filter(pod -> !isCordoned(pod));
+        .filter(pod -> !reconciliation.isCordoned(pod.getSpec().getNodeName()));
   }
 
   /** Empty unless a drain waits for the rest of a node's chunkservers. */
@@ -217,7 +236,7 @@ public final class Roll {
     // A permit that is asked again and again keeps its disks from being rebuilt: so none while the
     // budget is closed, and a pod that is not ready, which closes it, goes past it.
     if (!Pods.isReady(pod)) {
-      return permit(pod).or(() -> deleteAsSeen(pod));
+      return permit(pod).or(() -> deleteAsSeen(reconciliation, pod));
     }
     boolean closed =
         reconciliation.onlyNode() != OnlyNode.HELD
@@ -229,7 +248,7 @@ public final class Roll {
   private Optional<String> evict(Pod pod) {
     // Those budgets are closed only to order a drain.
     if (reconciliation.onlyNode() == OnlyNode.HELD) {
-      return deleteAsSeen(pod);
+      return deleteAsSeen(reconciliation, pod);
     }
     return reconciliation.client().pods().resource(pod).evict()
         ? Optional.empty()
@@ -237,7 +256,7 @@ public final class Roll {
   }
 
   /** Had it got ready meanwhile, the budget might have let another one go. */
-  private Optional<String> deleteAsSeen(Pod pod) {
+  private static Optional<String> deleteAsSeen(Reconciliation reconciliation, Pod pod) {
     try {
       reconciliation
           .client()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.Service;
+import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import java.time.Duration;
@@ -81,6 +82,26 @@ class ServiceAddressesApiTest extends WorldFixture {
     }
 
     assertThat(world.pods(PodRole.ETCD)).hasSize(3).filteredOn(this::isCurrent).hasSize(2);
+  }
+
+  @Test
+  @Tag("long")
+  void aRecoveryFromTheDisksReplacesStaleMembersToo() {
+    ready();
+    world.engine.mdsRuns = () -> false;
+    world.patch(
+        KurveCluster.class,
+        world.name,
+        "{'metadata':{'annotations':{'kurve.io/recover-from-disks':'%s'}}}"
+            .formatted(world.cluster().getStatus().clusterId()));
+    world.passes(3);
+
+    replaceService("etcd-0");
+    world.pods(PodRole.ETCD).forEach(this::failProbe);
+    world.passes(5);
+
+    assertThat(world.secretKeys()).contains("from-disks");
+    assertAddressesAreCurrent();
   }
 
   private void assertAddressesAreCurrent() {
