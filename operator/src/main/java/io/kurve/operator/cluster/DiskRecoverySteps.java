@@ -74,6 +74,7 @@ final class DiskRecoverySteps {
 
   private static final String RESTARTING = "the servers are restarting with new credentials";
   private static final String RECOVERING = "METASTORE_RECOVERING";
+  private static final String BIN_SUSPENDED = "CLOCK_JUMPED";
 
   private final Reconciliation reconciliation;
   private final OperatorContext context;
@@ -232,8 +233,15 @@ final class DiskRecoverySteps {
     return Optional.of("the recovery from the disks has been ordered");
   }
 
+  /** The order for a new installation, whose external etcd may still have the metadata. */
+  Map<String, String> orderWithNewKey() {
+    Map<String, String> order = order(true);
+    order.put(NEW_KEY, "true");
+    return order;
+  }
+
   /** The entries of the Secret that start a recovery. */
-  Map<String, String> order(boolean replaceEtcd) {
+  private Map<String, String> order(boolean replaceEtcd) {
     Map<String, String> order =
         new HashMap<>(Map.of(MDS_OPTIONS, wanted.mdsOptions(), OUTDATED_PODS, ""));
     if (ownsEtcd() && replaceEtcd) {
@@ -282,6 +290,10 @@ final class DiskRecoverySteps {
     if (incomplete.isPresent()) {
       recordOnce(STORE_WAS_EMPTY, "true");
       return incomplete;
+    }
+    // A short recovery can begin and end between two passes, but always suspends the recycle bin.
+    if (status.get().reasons().stream().anyMatch(reason -> reason.code().equals(BIN_SUSPENDED))) {
+      recordOnce(STORE_WAS_EMPTY, "true");
     }
     return finish(
         secret.text(STORE_WAS_EMPTY).isEmpty()

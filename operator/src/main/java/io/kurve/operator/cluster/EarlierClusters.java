@@ -131,7 +131,7 @@ record EarlierClusters(
     secret.adopt(
         reconciliation.context(),
         wanted.id(),
-        new DiskRecoverySteps(reconciliation, secret, report, watch).order(true));
+        new DiskRecoverySteps(reconciliation, secret, report, watch).orderWithNewKey());
     return Finding.not(
         Reason.Recovering, "the recovery of cluster " + wanted.id() + " has been ordered");
   }

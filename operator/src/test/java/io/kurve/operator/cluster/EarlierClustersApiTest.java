@@ -64,6 +64,22 @@ class EarlierClustersApiTest extends WorldFixture {
   }
 
   @Test
+  void anExternalEtcdThatHasSurvivedKeepsItsMetadata() {
+    showStores(1);
+    world.apply("etcd: {external: {endpoints: ['a:2379']}},");
+    world.passes(2);
+    order("'" + earlier + "'");
+    world.later = StoreWatch.LENGTH;
+    world.passes(8);
+
+    assertThat(world.cluster().getStatus().clusterId()).isEqualTo(earlier.toString());
+    assertThat(world.condition(ClusterConditions.RECOVERED_FROM_DISKS).message())
+        .contains("the metadata was intact");
+    assertThat(world.pods(PodRole.CHUNKSERVER)).hasSize(3);
+    assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
   void aNewSecretKeepsAnIntactEtcdAndBringsALostPersistentVolumeBack() {
     ready();
     String id = world.cluster().getStatus().clusterId();
@@ -84,7 +100,9 @@ class EarlierClustersApiTest extends WorldFixture {
     int rounds = world.engine.completeClaimRounds;
     world.later = Duration.ofSeconds(11);
     world.passes(1);
-    assertThat(world.engine.completeClaimRounds).as("without the PersistentVolume").isEqualTo(rounds);
+    assertThat(world.engine.completeClaimRounds)
+        .as("without the PersistentVolume")
+        .isEqualTo(rounds);
     world.create(
         "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s}, spec: {accessModes: [ReadWriteOnce], mountOptions: [noatime], capacity: {storage: 1Gi}, claimRef: {namespace: %1$s, name: data, uid: %3$s}, csi: {driver: csi.kurve.io, fsType: xfs, volumeHandle: '%2$s:1'}}}"
             .formatted(world.name, id, uid));

@@ -1,23 +1,24 @@
 package io.kurve.operator.cluster;
 
-import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
-import io.fabric8.kubernetes.api.model.Secret;
-import java.util.Optional;
-import io.kurve.core.metadata.VolumeAdmin.NewVolume;
-import java.util.List;
-import io.kurve.core.failure.KurveException;
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.metadata.Provisioning.Provisioned;
-import io.kurve.core.metadata.Provisioning.Publication;
-import io.kurve.core.metadata.Provisioning.Access;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import io.kurve.operator.api.KurveCluster;
-import io.kurve.operator.reconcile.ClusterSecret;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.reconcile.ClusterSecret;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Recoveries of a cluster that has served in this Kubernetes. */
 @Tag("long")
@@ -47,7 +48,10 @@ class RecoveriesApiTest extends WorldFixture {
     Provisioned attached = publish("attached");
     world.create(
         "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, csi: {driver: csi.kurve.io, volumeHandle: '%s:%d'}}}"
-            .formatted(world.name, world.cluster().getStatus().clusterId(), attached.volume().id().value()));
+            .formatted(
+                world.name,
+                world.cluster().getStatus().clusterId(),
+                attached.volume().id().value()));
     world.create(
         "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %1$s}, spec: {attacher: csi.kurve.io, nodeName: %2$s, source: {persistentVolumeName: %1$s}}}"
             .formatted(world.name, world.node(1)));
@@ -76,6 +80,22 @@ class RecoveriesApiTest extends WorldFixture {
     world.admin.resources(VolumeAttachment.class).withName(world.name).delete();
   }
 
+  @Test
+  void aRecoveryIntoAnExternalEtcdThatEndsBetweenTwoPassesCounts() {
+    world.apply("etcd: {external: {endpoints: ['a:2379']}},");
+    world.settle();
+    orderDuringAnOutage();
+    assertThat(world.secretKeys()).contains("from-disks").doesNotContain("etcd-epoch", "new-etcd");
+
+    world.engine.mdsRuns = () -> true;
+    world.engine.troubles = List.of(new ClusterInspection.Reason("CLOCK_JUMPED", "", "", ""));
+    world.passes(1);
+
+    assertThat(world.condition(ClusterConditions.RECOVERED_FROM_DISKS).message())
+        .startsWith("the metadata is complete again");
+    assertThat(world.secretKeys()).contains("last-recovery").doesNotContain("from-disks");
+  }
+
   private Provisioned publish(String name) {
     Provisioned made = world.engine.made(new NewVolume(name, 1 << 30, 512, false));
     Publication publication = new Publication(1, world.node(1), new Access(false, false));
@@ -93,7 +113,8 @@ class RecoveriesApiTest extends WorldFixture {
 
   private void orderDuringAnOutage() {
     world.engine.mdsRuns = () -> false;
-    annotate("'kurve.io/recover-from-disks':'%s'".formatted(world.cluster().getStatus().clusterId()));
+    annotate(
+        "'kurve.io/recover-from-disks':'%s'".formatted(world.cluster().getStatus().clusterId()));
     world.passes(3);
   }
 
