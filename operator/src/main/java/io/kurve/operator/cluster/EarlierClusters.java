@@ -44,8 +44,9 @@ record EarlierClusters(
       return Optional.empty();
     }
     // This cluster has created no claim yet, so the user has brought these back.
-    if (!owned.of(PersistentVolumeClaim.class, PodRole.CLAIM_AGENT).isEmpty()) {
-      var _ = new DiskVolumes(reconciliation).apply(List.of());
+    DiskVolumes claims = new DiskVolumes(reconciliation);
+    if (claims.anyExists()) {
+      var _ = claims.apply(List.of());
     }
     FoundStores stores = FoundStores.search(reconciliation);
     Set<String> known = ClusterSecret.allIds(reconciliation.context());

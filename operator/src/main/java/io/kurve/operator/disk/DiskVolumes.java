@@ -52,6 +52,20 @@ public final class DiskVolumes {
         .toList();
   }
 
+  /** Whether a claim exists already, also one that lacks the cluster's labels. */
+  public boolean anyExists() {
+    return !owned.of(PersistentVolumeClaim.class, PodRole.CLAIM_AGENT).isEmpty()
+        || wanted().stream()
+            .anyMatch(name ->
+                reconciliation
+                        .client()
+                        .persistentVolumeClaims()
+                        .inNamespace(reconciliation.context().namespace())
+                        .withName(name)
+                        .get()
+                    != null);
+  }
+
   /** A claim's name has its pool, so that the pool outlives the KurveDisk. */
   String poolOf(String claim) {
     int end = claim.lastIndexOf('-');

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /**
  * The stores of all clusters on the storage nodes.
@@ -98,7 +99,8 @@ public record FoundStores(List<FoundStore> selected, List<String> silentSites) {
             "no disk agent answers on %s yet%s"
                 .formatted(
                     String.join(", ", silentSites),
-                    owned.of(Pod.class, PodRole.DISK_AGENT).stream()
+                    Stream.of(PodRole.DISK_AGENT, PodRole.CLAIM_AGENT)
+                        .flatMap(role -> owned.of(Pod.class, role).stream())
                         .filter(pod -> !Pods.isReady(pod))
                         .findFirst()
                         .map(pod -> "; " + Pods.trouble(pod))

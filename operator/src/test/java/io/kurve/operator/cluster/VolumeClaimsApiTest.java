@@ -1,23 +1,27 @@
 package io.kurve.operator.cluster;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import io.kurve.core.id.StoreId;
-import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
-import io.kurve.operator.kubernetes.Owned;
-import java.util.Optional;
-import java.util.List;
-import io.kurve.core.id.ClusterId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.DiskAgent.Names;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** An install over the volume claims of an earlier cluster. */
 @Tag("long")
@@ -37,6 +41,33 @@ class VolumeClaimsApiTest extends WorldFixture {
     assertThat(claims()).as("the new, unbound claim is gone").containsExactly(claim);
     assertThat(world.admin.resources(Event.class).inNamespace("default").list().getItems())
         .anyMatch(event -> event.getMessage().contains("this cluster's data: " + claim));
+  }
+
+  @Test
+  void claimsWithoutLabelsAreRecoveredAndOnlyThenWiped() {
+    install("{}", 1);
+
+    world.engine.mdsRuns = () -> false;
+    world.patch(
+        KurveCluster.class,
+        world.name,
+        "{'metadata':{'annotations':{'kurve.io/recover-from-disks':'" + earlier + "'}}}");
+    passes(1);
+    world.later = StoreWatch.LENGTH;
+    passes(6);
+    assertThat(world.pods(PodRole.CLAIM_AGENT)).isEmpty();
+    assertThat(world.pods(PodRole.CHUNKSERVER))
+        .as("before an MDS answers")
+        .map(pod -> Pods.option(pod, "--store-id").orElseThrow())
+        .containsExactly(store.toString());
+
+    world.engine.mdsRuns = () -> true;
+    passes(2);
+    assertThat(world.condition(ClusterConditions.RECOVERED_FROM_DISKS).holds()).isTrue();
+    assertThat(world.engine.orders).isEmpty();
+
+    wipe();
+    assertThat(claims()).isEmpty();
   }
 
   private void install(String labels, int count) {
@@ -71,15 +102,20 @@ class VolumeClaimsApiTest extends WorldFixture {
         .toList();
   }
 
-  /** The first claim's agent gets its own address, so that it does not answer as its node's does. */
+  /**
+   * The first claim's agent gets its own address, so that it does not answer as its node's does.
+   */
   private void passes(int count) {
     for (int i = 0; i < count; i++) {
       world.passes(1);
-      world.owned().named(Pod.class, claim + "-0").ifPresent(agent -> {
-        agent.getStatus().setPodIP(AGENT);
-        agent.getStatus().setPodIPs(List.of());
-        world.admin.resource(agent).updateStatus();
-      });
+      world
+          .owned()
+          .named(Pod.class, claim + "-0")
+          .ifPresent(agent -> {
+            agent.getStatus().setPodIP(AGENT);
+            agent.getStatus().setPodIPs(List.of());
+            world.admin.resource(agent).updateStatus();
+          });
     }
   }
 }
