@@ -53,6 +53,7 @@ import io.kurve.operator.rollout.Roll;
 import io.kurve.operator.rollout.Verdicts;
 import io.kurve.operator.tls.ClusterTls;
 import io.kurve.operator.volume.ClaimRecords;
+import io.kurve.operator.volume.EarlierPublications;
 import io.kurve.operator.volume.Mirrors;
 import io.kurve.operator.volume.SavedVolumes;
 import io.kurve.protocol.control.ClusterContact;
@@ -210,7 +211,8 @@ public final class Clusters {
         owned(cluster),
         manifests,
         context.engines().apply(contact),
-        OnlyNode.NOT_ALONE);
+        OnlyNode.NOT_ALONE,
+        Set.of());
   }
 
   /** Tells the CSI controller, which sees the change within about a minute. */
@@ -266,8 +268,7 @@ public final class Clusters {
       return;
     }
     Reconciliation reconciliation =
-        reconciliation(cluster, secret.id(), Optional.of(secret), tls)
-            .on(OnlyNodeDrain.find(context.client(), cluster.getSpec()));
+        withDrainOrder(reconciliation(cluster, secret.id(), Optional.of(secret), tls));
     try (Engine _ = reconciliation.engine()) {
       OnlyNodeDrain.applyBudgets(reconciliation);
       // A new driver would give empty volumes to claims whose records are not reserved yet (rule
@@ -292,6 +293,11 @@ public final class Clusters {
       report.findPods(new PodChecks(reconciliation).check());
     }
     report.tls = tls.summary();
+  }
+
+  private static Reconciliation withDrainOrder(Reconciliation plain) {
+    OnlyNode state = OnlyNodeDrain.find(plain.client(), plain.spec());
+    return plain.on(state, state == OnlyNode.NOT_ALONE ? SoleServers.heldRoles(plain) : Set.of());
   }
 
   private void tellDriver(Reconciliation reconciliation, ClusterSecret secret, ClusterTls tls) {
@@ -456,7 +462,9 @@ public final class Clusters {
             ? Finding.not(Reason.Recovering, "the PersistentVolumes are being restored")
             : ready);
     report.find(ClusterConditions.METASTORE_READY, servers.seenThroughMds(etcd, ready));
-    report.find(ClusterConditions.HEALTHY, Verdicts.healthy(ready, metaservers, fileServers.areFirst(), status, own));
+    report.find(
+        ClusterConditions.HEALTHY,
+        Verdicts.healthy(ready, metaservers, fileServers.areFirst(), status, own));
     report.find(ClusterConditions.KERNELS_SUPPORTED, Kernels.of(reconciliation));
     registered.ifPresent(known -> DrainLimits.check(reconciliation, own, known, report));
     report.versions = Verdicts.versions(reconciliation);

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.HostAndPort;
@@ -90,6 +91,10 @@ public final class Manifests {
     values.put(
         "etcdPeers",
         etcd(pod -> pod + "=https://" + host(pod, namespace) + ":" + ServerPorts.ETCD_PEER));
+  }
+
+  public static String poolOf(Pod chunkserver) {
+    return chunkserver.getMetadata().getLabels().getOrDefault(POOL, Pool.DEFAULT);
   }
 
   /** On every node that has a volume host. */

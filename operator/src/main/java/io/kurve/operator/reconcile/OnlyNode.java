@@ -33,15 +33,17 @@ public enum OnlyNode {
       return NOT_ALONE;
     }
     Node node = workers.getFirst();
+    return Nodes.isBeingDrained(node) && !hasLeavingUsers(node, handlesOfDaemons) ? RELEASED : HELD;
+  }
+
+  /** Whether the node has staged volumes other than those of DaemonSets, which a drain leaves. */
+  public static boolean hasLeavingUsers(Node node, Function<String, Set<String>> handlesOfDaemons) {
     List<String> staged =
         node.getStatus().getVolumesInUse().stream()
             .filter(name -> name.startsWith(STAGED))
             .map(name -> name.substring(STAGED.length()))
             .toList();
-    return Nodes.isBeingDrained(node)
-            && handlesOfDaemons.apply(Owned.name(node)).containsAll(staged)
-        ? RELEASED
-        : HELD;
+    return !handlesOfDaemons.apply(Owned.name(node)).containsAll(staged);
   }
 
   ObjectNode budget(Manifests manifests, PodRole role, int pods, int spare, boolean unreadyMayGo) {

@@ -11,7 +11,9 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.operator.api.ClusterSpec;
+import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Nodes;
@@ -25,11 +27,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One look at one cluster: all that its steps share. */
+/**
+ * One look at one cluster: all that its steps share.
+ *
+ * @param heldRoles the roles with a server that nothing can replace and that must not leave yet
+ */
 public record Reconciliation(
     OperatorContext context,
     KurveCluster cluster,
@@ -37,16 +45,43 @@ public record Reconciliation(
     Owned owned,
     Manifests manifests,
     Engine engine,
-    OnlyNode onlyNode) {
+    OnlyNode onlyNode,
+    Set<PodRole> heldRoles) {
+  /** Marks a budget that is closed only because one of its pods has no replacement. */
+  private static final String HOLDS_SOLE_SERVER = "kurve.io/holds-sole-server";
 
-  public Reconciliation on(OnlyNode state) {
-    return new Reconciliation(context, cluster, id, owned, manifests, engine, state);
+  /** The fewest replicas that still have a majority without one of them. */
+  public static final int MIN_REPLICAS_WITH_SPARE = 3;
+
+  public Reconciliation on(OnlyNode state, Set<PodRole> held) {
+    return new Reconciliation(context, cluster, id, owned, manifests, engine, state, held);
   }
 
-  /** Lets {@code spare} of the role's pods be evicted, unless Kubernetes has only one node. */
+  /** Lets {@code spare} of the role's pods be evicted, unless they must leave their node last. */
   public void applyBudget(PodRole role, int pods, int spare, boolean unreadyMayGo) {
-    owned.apply(
-        PodDisruptionBudget.class, onlyNode.budget(manifests, role, pods, spare, unreadyMayGo));
+    boolean held = heldRoles.contains(role);
+    ObjectNode budget = onlyNode.budget(manifests, role, pods, held ? 0 : spare, unreadyMayGo);
+    if (held) {
+      budget.withObject("/metadata/labels").put(HOLDS_SOLE_SERVER, "true");
+    }
+    owned.apply(PodDisruptionBudget.class, budget);
+  }
+
+  /** Whether the role's budget is closed only to order a drain. */
+  public boolean isHeld(PodRole role) {
+    return onlyNode == OnlyNode.HELD || heldRoles.contains(role);
+  }
+
+  /** Whether the pool's I/O stalls while one disk is down. The spec may be ahead of the pool. */
+  public boolean lacksSpareReplica(String pool) {
+    Stream<Integer> reached =
+        Stream.ofNullable(cluster.getStatus())
+            .flatMap(status -> Stream.ofNullable(status.pools()))
+            .flatMap(List::stream)
+            .filter(state -> state.name().equals(pool))
+            .map(ClusterState.PoolState::replicas);
+    return Stream.concat(spec().poolNamed(pool).map(PoolSpec::replicas).stream(), reached)
+        .anyMatch(replicas -> replicas < MIN_REPLICAS_WITH_SPARE);
   }
 
   public String name() {

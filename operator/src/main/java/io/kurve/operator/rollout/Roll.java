@@ -8,7 +8,6 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
-import io.kurve.core.metadata.Pool;
 import io.kurve.core.unit.Count;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
@@ -18,7 +17,6 @@ import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
-import io.kurve.operator.reconcile.OnlyNode;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -43,9 +41,6 @@ public final class Roll {
 
   private static final Duration PERMIT = Duration.ofMinutes(10);
   private static final String NO_EVICTION = "its PodDisruptionBudget allows no eviction now";
-
-  /** The fewest replicas that still have a majority without one of them. */
-  private static final int FEWEST_TO_LOSE_ONE = 3;
 
   private final Reconciliation reconciliation;
   private final Optional<String> stopping;
@@ -115,8 +110,13 @@ public final class Roll {
   }
 
   /** Deletes one pod that does not run, or that keeps etcd from a majority. Says which. */
-  private static Optional<String> replaceBlocking(Reconciliation reconciliation, List<Pod> outdated) {
-    Optional<Pod> dead = outdated.stream().filter(pod -> !Pods.isRunning(pod) && !reconciliation.isCordoned(pod.getSpec().getNodeName())).findFirst();
+  private static Optional<String> replaceBlocking(
+      Reconciliation reconciliation, List<Pod> outdated) {
+    Optional<Pod> dead =
+        outdated.stream()
+            .filter(pod ->
+                !Pods.isRunning(pod) && !reconciliation.isCordoned(pod.getSpec().getNodeName()))
+            .findFirst();
     if (dead.isPresent()) {
       reconciliation.owned().delete(dead.get());
       return Optional.of(Owned.name(dead.get()) + " is not running and is being replaced now");
@@ -160,7 +160,7 @@ public final class Roll {
             .filter(pod -> !domain(pod).equals(domain(next)) && !Pods.isReady(pod))
             .findFirst()
             .map(Pods::trouble)
-            .or(() -> permit(next));
+            .or(() -> permitToDrain(next, pods));
     if (refusal.isPresent()) {
       return Optional.of(
           Finding.not(
@@ -171,6 +171,19 @@ public final class Roll {
         .forEach(reconciliation.owned()::delete);
     return Optional.of(
         Finding.not(Reason.Rolling, drained + "its remaining chunkservers are being stopped now"));
+  }
+
+  /** The MDS permits no stop that stalls a pool, so there only the node's own pods are awaited. */
+  private Optional<String> permitToDrain(Pod next, List<Pod> chunkservers) {
+    if (chunkservers.stream()
+        .filter(pod -> domain(pod).equals(domain(next)))
+        .map(Manifests::poolOf)
+        .noneMatch(reconciliation::lacksSpareReplica)) {
+      return permit(next);
+    }
+    return reconciliation.isHeld(PodRole.CHUNKSERVER)
+        ? Optional.of("pods on a drained node still use volumes")
+        : Optional.empty();
   }
 
   /** Where its disk is; empty for what is no chunkserver. */
@@ -239,7 +252,7 @@ public final class Roll {
       return permit(pod).or(() -> deleteAsSeen(reconciliation, pod));
     }
     boolean closed =
-        reconciliation.onlyNode() != OnlyNode.HELD
+        !reconciliation.isHeld(PodRole.CHUNKSERVER)
             && reconciliation.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
                 .anyMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
     return closed ? Optional.of(NO_EVICTION) : permit(pod).or(() -> evict(pod));
@@ -247,7 +260,9 @@ public final class Roll {
 
   private Optional<String> evict(Pod pod) {
     // Those budgets are closed only to order a drain.
-    if (reconciliation.onlyNode() == OnlyNode.HELD) {
+    if (Stream.of(PodRole.values())
+        .anyMatch(role ->
+            role.label().equals(Owned.label(pod, Owned.ROLE)) && reconciliation.isHeld(role))) {
       return deleteAsSeen(reconciliation, pod);
     }
     return reconciliation.client().pods().resource(pod).evict()
@@ -299,7 +314,7 @@ public final class Roll {
   private PoolSpec weakestPool(String domain) {
     return reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER).stream()
         .filter(pod -> domain(pod).equals(domain))
-        .map(pod -> pod.getMetadata().getLabels().getOrDefault(Manifests.POOL, Pool.DEFAULT))
+        .map(Manifests::poolOf)
         .flatMap(pool -> reconciliation.spec().poolNamed(pool).stream())
         .min(Comparator.comparingInt(PoolSpec::replicas))
         .orElse(reconciliation.spec().allPools().getFirst());
@@ -307,7 +322,8 @@ public final class Roll {
 
   /** With fewer than three replicas no wait brings a permit, so the user has to decide. */
   static String explain(StopAnswer.Refused refused, PoolSpec pool, Pod pod) {
-    return refused.why() == StopRefusal.NO_MAJORITY && pool.replicas() < FEWEST_TO_LOSE_ONE
+    return refused.why() == StopRefusal.NO_MAJORITY
+            && pool.replicas() < Reconciliation.MIN_REPLICAS_WITH_SPARE
         ? "pool %s has replicas: %d, and its I/O stalls while a chunkserver is down, so the operator stops none — at a time that suits you, run `kubectl delete pod --namespace %s %s`"
             .formatted(
                 pool.name(), pool.replicas(), pod.getMetadata().getNamespace(), Owned.name(pod))

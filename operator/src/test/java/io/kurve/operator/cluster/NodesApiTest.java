@@ -1,18 +1,23 @@
 package io.kurve.operator.cluster;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
+import io.kurve.core.metadata.Maintenance.StopRefusal;
 import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -195,6 +200,52 @@ class NodesApiTest extends WorldFixture {
     world.settle();
     assertThat(clientUids()).doesNotContainAnyElementsOf(clients);
     assertThat(world.pods(PodRole.MDS)).hasSize(3);
+  }
+
+  @Test
+  void rule63TheOnlyDisksOfThreeNodesLeaveAfterTheirNodesVolumesAndBeforeTheOnlyMember() {
+    world.disksOf(2).clear();
+    world.disksOf(3).clear();
+    world.plug(1, FakeEngine.disk(world.serial(7), Optional.empty(), Optional.empty()));
+    world.engine.replicas = 1;
+    world.engine.poolReplicas.put("default", 1);
+    world.apply("etcd: {members: 1}, mds: {replicas: 1}, pool: {replicas: 1},");
+    world.settle();
+    world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "the only replica");
+    world.passes(1);
+    assertThat(openBudgets()).containsExactly("mds");
+
+    stage("'kubernetes.io/csi/csi.kurve.io^database'");
+    world.cordon(1);
+    world.passes(1);
+    assertThat(openBudgets()).as("while a volume is staged").containsExactly("mds");
+
+    stage("");
+    world.passes(1);
+    assertThat(openBudgets()).containsExactly("chunkserver", "mds");
+    assertThat(world.admin.pods().resource(world.pods(PodRole.CHUNKSERVER).getFirst()).evict())
+        .isTrue();
+    world.passes(5);
+    assertThat(world.pods(PodRole.CHUNKSERVER)).noneMatch(Pods::isReady);
+    assertThat(openBudgets()).containsExactly("etcd", "mds");
+  }
+
+  private void stage(String volumes) {
+    world
+        .admin
+        .nodes()
+        .withName(world.node(1))
+        .subresource("status")
+        .patch(
+            PatchContext.of(PatchType.JSON_MERGE),
+            "{'status':{'volumesInUse':[%s]}}".formatted(volumes).replace('\'', '"'));
+  }
+
+  private List<String> openBudgets() {
+    return world.owned().all(PodDisruptionBudget.class).stream()
+        .filter(budget -> budget.getStatus().getDisruptionsAllowed() > 0)
+        .map(budget -> Owned.label(budget, Owned.ROLE))
+        .toList();
   }
 
   private List<String> clientUids() {

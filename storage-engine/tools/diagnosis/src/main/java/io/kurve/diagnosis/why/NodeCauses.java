@@ -77,10 +77,31 @@ record NodeCauses(Inventory inventory, Resource cluster) {
   }
 
   private boolean isProtected(Resource pod) {
-    return inventory
-        .named("PodDisruptionBudget", pod.namespace(), cluster.name() + "-" + pod.role())
+    return budgetOf(pod)
         .filter(budget -> budget.text("/status/disruptionsAllowed").equals("0"))
         .isPresent();
+  }
+
+  private Optional<Resource> budgetOf(Resource pod) {
+    return inventory.named(
+        "PodDisruptionBudget", pod.namespace(), cluster.name() + "-" + pod.role());
+  }
+
+  /** Why the budget is closed although all its pods are ready. */
+  private Cause closedBudget(Resource pod) {
+    boolean leavesLast =
+        budgetOf(pod).stream()
+            .flatMap(budget ->
+                Stream.of("holds-sole-server", "holds-only-node")
+                    .map(label -> budget.text("/metadata/labels/kurve.io~1" + label)))
+            .anyMatch("true"::equals);
+    return leavesLast
+        ? new Cause(
+            "a server that nothing can replace leaves after the pods that use volumes",
+            "stop such pods on all cordoned nodes, and check that the operator runs")
+        : new Cause(
+            "its disruption budget is closed while replicas are missing or catching up",
+            "wait until `kurve cluster status` shows no such reason");
   }
 
   /** Empty if only the node's own chunkservers are missing: the operator then stops the rest. */
@@ -89,10 +110,7 @@ record NodeCauses(Inventory inventory, Resource cluster) {
         inventory.podsOf(cluster, pod.role()).stream().filter(other -> !other.isReady()).toList();
     Optional<Cause> cause =
         missing.isEmpty()
-            ? Optional.of(
-                new Cause(
-                    "its disruption budget is closed while replicas are missing or catching up",
-                    "wait until `kurve cluster status` shows no such reason"))
+            ? Optional.of(closedBudget(pod))
             : missing.stream()
                 .filter(other -> !PodCauses.home(other).equals(node))
                 .findFirst()

@@ -187,6 +187,16 @@ class WhyClusterTest extends KubernetesFixture {
   }
 
   @Test
+  void aDrainThatWaitsForTheNodesPodsIsNotToldToWaitForReplicas() throws IOException {
+    add(
+        "PodDisruptionBudget",
+        "kurve-chunkserver",
+        "{metadata: {namespace: sys, labels: {kurve.io/holds-sole-server: 'true'}}, status: {disruptionsAllowed: 0}}");
+    change("Node/node1", "{spec: {unschedulable: true}}");
+    assertThat(first().text()).contains("leaves after the pods that use volumes");
+  }
+
+  @Test
   void aDrainThatWaitsForAnotherIsToldWhichNodeToUncordon() throws IOException {
     add(
         "PodDisruptionBudget",
