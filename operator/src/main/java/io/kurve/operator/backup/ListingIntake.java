@@ -1,5 +1,6 @@
 package io.kurve.operator.backup;
 
+import io.kurve.core.metadata.BackupDates;
 import io.kurve.operator.backup.PlannedState.Queued;
 import io.kurve.operator.backup.PlannedState.Skipped;
 import java.time.Instant;
@@ -24,6 +25,9 @@ record ListingIntake(RestorePlan plan, List<Refusal> refusals, boolean wantsAll)
     record OtherVolume(ClaimName claim) implements Refusal {}
 
     record OlderBackup(ClaimName claim, FoundBackup known) implements Refusal {}
+
+    /** The standby's own backup has a date that no newer one can pass. */
+    record FutureBackup(ClaimName claim, FoundBackup known) implements Refusal {}
   }
 
   /**
@@ -47,7 +51,7 @@ record ListingIntake(RestorePlan plan, List<Refusal> refusals, boolean wantsAll)
     boolean wantsAll = true;
     for (Map<ClaimName, FoundBackup> group : groups.values()) {
       List<Refusal> own =
-          plan.claims().stream().flatMap(claim -> refusal(claim, group).stream()).toList();
+          plan.claims().stream().flatMap(claim -> refusal(claim, group, now).stream()).toList();
       refusals.addAll(own);
       List<ClaimGroup> former =
           plan.wantedGroups().stream()
@@ -92,7 +96,8 @@ record ListingIntake(RestorePlan plan, List<Refusal> refusals, boolean wantsAll)
     return claim.wanted().isEmpty() && claim.applied().isEmpty();
   }
 
-  private static Optional<Refusal> refusal(PlannedClaim claim, Map<ClaimName, FoundBackup> group) {
+  private static Optional<Refusal> refusal(
+      PlannedClaim claim, Map<ClaimName, FoundBackup> group, Instant now) {
     FoundBackup next = group.get(claim.name());
     FoundBackup known = claim.wanted().or(claim::applied).orElse(null);
     if (next == null || known == null) {
@@ -101,9 +106,13 @@ record ListingIntake(RestorePlan plan, List<Refusal> refusals, boolean wantsAll)
     if (!known.origin().equals(next.origin())) {
       return Optional.of(new Refusal.OtherVolume(claim.name()));
     }
-    return next.time().isBefore(known.time())
-        ? Optional.of(new Refusal.OlderBackup(claim.name(), known))
-        : Optional.empty();
+    if (!next.time().isBefore(known.time())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        BackupDates.isInFuture(known.time(), now)
+            ? new Refusal.FutureBackup(claim.name(), known)
+            : new Refusal.OlderBackup(claim.name(), known));
   }
 
   /** A group is finished before the next begins, or a slow member would never let any complete. */

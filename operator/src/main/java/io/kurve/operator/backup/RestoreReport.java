@@ -323,16 +323,18 @@ record RestoreReport(
     return switch (refusal) {
       case ListingIntake.Refusal.OtherVolume(ClaimName claim) ->
           "the newest backup of claim %s is of another volume or cluster, so the standby keeps its data — to follow the new volume, delete that claim's KurveRestore%s"
-              .formatted(
-                  claim,
-                  resources
-                      .child(claim)
-                      .map(child -> ": " + steps().deleteChild(child))
-                      .orElse(""));
+              .formatted(claim, childDeletion(claim));
+      case ListingIntake.Refusal.FutureBackup(ClaimName claim, FoundBackup known) ->
+          "backup %s of claim %s is dated %s, which is in the future, and a standby never goes back — check the clocks; if that date is wrong, delete that claim's KurveRestore%s"
+              .formatted(known.name(), claim, known.taken(), childDeletion(claim));
       case ListingIntake.Refusal.OlderBackup(ClaimName claim, FoundBackup known) ->
           "backup %s of claim %s is no longer complete, and a standby never goes back — run the source's schedule"
               .formatted(known.name(), claim);
     };
+  }
+
+  private String childDeletion(ClaimName claim) {
+    return resources.child(claim).map(child -> ": " + steps().deleteChild(child)).orElse("");
   }
 
   private Optional<String> notCreated(PlannedClaim claim) {

@@ -141,6 +141,19 @@ final class RestorePlanTest {
   }
 
   @Test
+  void aStandbyBehindABackupFromTheFutureGoesOnWithoutItsChild() {
+    apply(Integer.MAX_VALUE, "data");
+
+    assertThat(find(2, "data"))
+        .singleElement()
+        .isInstanceOf(ListingIntake.Refusal.FutureBackup.class);
+    deleteChild("data");
+
+    assertThat(find(2, "data")).isEmpty();
+    assertThat(wanted()).containsExactly("data@2");
+  }
+
+  @Test
   void r9OnlyAPromotedCompleteGroupIsBound() {
     apply(1, "data", "left", "wal");
     apply(2, "data", "wal");
