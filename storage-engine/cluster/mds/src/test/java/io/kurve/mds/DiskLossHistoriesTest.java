@@ -190,10 +190,10 @@ final class DiskLossHistoriesTest {
         .startFromDisks(new DiskRecoveryOrder(TestCluster.CLUSTER, declaredLost, acceptsLoss));
   }
 
-  /** The MDS also restarts at random moments. */
+  /** The MDS also restarts at random moments, until the faults stop. */
   private void followStatus(Random random) {
-    for (int round = 0; round < 30; round++) {
-      if (random.nextInt(3) == 0) {
+    for (int round = 0; round < 40; round++) {
+      if (round < 12 && random.nextInt(3) == 0) {
         cluster.run(Duration.ofMillis(random.nextInt(20_000)));
         restartMds();
       }

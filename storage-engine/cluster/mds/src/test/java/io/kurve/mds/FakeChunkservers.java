@@ -80,6 +80,9 @@ final class FakeChunkservers implements ChunkserverCommands {
     /** Those whose disks hold a replica, members or not. */
     final TreeSet<ReplicaId> replicas = new TreeSet<>();
 
+    /** Created for the next generation, before the last replica has begun that generation. */
+    final Set<ReplicaId> nextReplicas = new TreeSet<>();
+
     final Map<VolumeId, Grant> grants = new TreeMap<>();
 
     /** What the last replica knows of them, when it has to go on alone and lacks the newest. */
@@ -153,7 +156,8 @@ final class FakeChunkservers implements ChunkserverCommands {
         () -> {
           if (membership.voters().isEmpty()) {
             log.add("join " + copyset.id() + " " + target.chunkserver());
-            copyset(copyset.id()).replicas.add(target);
+            FakeCopyset joined = copyset(copyset.id());
+            (joined.key.compareTo(copyset) < 0 ? joined.nextReplicas : joined.replicas).add(target);
           } else {
             found(copyset, membership);
           }
@@ -307,9 +311,14 @@ final class FakeChunkservers implements ChunkserverCommands {
         () -> {
           FakeCopyset found = copyset(old.id());
           log.add("succeed " + next + " " + target.chunkserver());
+          if (found.key.equals(next)) {
+            return null;
+          }
           found.key = next;
           found.membership = Membership.ofVoters(List.of(target));
           found.replicas.removeIf(replica -> !replica.equals(target));
+          found.replicas.addAll(found.nextReplicas);
+          found.nextReplicas.clear();
           found.oldGrants.ifPresent(known -> {
             found.grants.clear();
             found.grants.putAll(known);
