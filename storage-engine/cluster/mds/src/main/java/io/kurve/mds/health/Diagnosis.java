@@ -186,7 +186,15 @@ final class Diagnosis {
               object,
               silence(disk),
               "wait a few seconds; if this persists, " + cureProcess);
-      case OFFLINE -> add(ReasonCode.DISK_OFFLINE, object, silence(disk), cureProcess);
+      case OFFLINE ->
+          add(
+              ReasonCode.DISK_OFFLINE,
+              object,
+              silence(disk),
+              topologyTable.copysetsOf(disk.replica()).isEmpty()
+                  ? "%s; the disk has no replicas, so if it is permanently lost, run `kurve disk remove %s`"
+                      .formatted(cureProcess, disk.id())
+                  : cureProcess);
       case FAILED ->
           add(
               ReasonCode.DISK_FAILED,
