@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
@@ -195,14 +196,12 @@ record RestorePlan(List<PlannedClaim> claims) {
     });
   }
 
-  /** The newest applied group of each series, unless all its members have left for other groups. */
+  /** The newest applied group of each series, unless its members are left out for other groups. */
   private List<ClaimGroup> newestApplied() {
-    List<ClaimGroup> applied =
-        ClaimGroup.of(
-            claims(state -> !(state instanceof LeftOut left && left.isGuarded())),
-            PlannedClaim::applied);
+    List<ClaimGroup> applied = ClaimGroup.of(claims, PlannedClaim::applied);
     return applied.stream()
         .filter(group -> applied.stream().noneMatch(other -> other.replaces(group.backup())))
+        .filter(group -> !group.any(state -> state instanceof LeftOut left && left.isGuarded()))
         .filter(group ->
             group.isComplete()
                 || group.any(state -> !(state instanceof Skipped))
@@ -312,6 +311,22 @@ record RestorePlan(List<PlannedClaim> claims) {
     return backup.withGroupSize(backup.groupSize() - (int) members);
   }
 
+  /** The namespaces that can still return to an older group, if the user gives up a claim. */
+  private Set<String> undecidedNamespaces() {
+    Set<String> namespaces =
+        namespacesOf(claims(state -> state instanceof Promoting || state.isBehind()));
+    namespaces.removeAll(
+        namespacesOf(claims(state -> state instanceof Promoted || state instanceof Bound)));
+    namespaces.addAll(namespacesOf(awaited()));
+    return namespaces;
+  }
+
+  private static Set<String> namespacesOf(List<PlannedClaim> claims) {
+    return claims.stream()
+        .map(claim -> claim.name().namespace())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
   /**
    * Follows what the user does with the claims that are left out for good.
    *
@@ -319,7 +334,7 @@ record RestorePlan(List<PlannedClaim> claims) {
    */
   RestorePlan watchLeftOut(
       Predicate<ClaimName> isGuard, Function<ClaimName, Optional<RestorePorts.Claim>> claimOf) {
-    List<String> undecided = awaited().stream().map(claim -> claim.name().namespace()).toList();
+    Set<String> undecided = undecidedNamespaces();
     return map(claim -> {
       if (!(claim.state() instanceof LeftOut left)
           || undecided.contains(claim.name().namespace())) {

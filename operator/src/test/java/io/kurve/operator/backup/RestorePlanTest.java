@@ -255,6 +255,19 @@ final class RestorePlanTest {
   }
 
   @Test
+  void givingUpTheNewestGroupReturnsToAllOfTheOlderOne() {
+    apply(1, "data", "wal");
+    apply(2, "new");
+    promote();
+    plan = plan.watchLeftOut(claim -> claim.name().equals("data"), _ -> Optional.empty());
+
+    giveUp("new");
+    promote();
+
+    assertThat(wanted()).containsExactly("data@1", "wal@1");
+  }
+
+  @Test
   void everyStateSurvivesTheStoredStatus() {
     apply(1, "data");
     FoundBackup old = claim("data").wanted().orElseThrow();

@@ -110,6 +110,10 @@ final class TwoSitesHistory implements SecondSite.Observer {
     if (isStandby && random.nextInt(3) == 0) {
       loseBucket();
     }
+    if (random.nextInt(4) == 0) {
+      note("first site: delete the newest backup of each claim");
+      first.claims().forEach(first::deleteNewestBackup);
+    }
     hasRestore = true;
     if (isStandby && random.nextInt(4) == 0) {
       checkAlert();
@@ -117,6 +121,9 @@ final class TwoSitesHistory implements SecondSite.Observer {
       promote(random.nextInt(3) == 0 ? Promote.Newest : Promote.Now);
     }
     steps(random.nextInt(12));
+    if (random.nextInt(4) == 0) {
+      loseBucket();
+    }
     stopFaults();
     findWayOut();
     return violations;
