@@ -132,7 +132,8 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
             ? parse(jobs.output(job.get()))
             : new NoListing(Outcome.failed(jobs.failure(job.get())));
     Instant now = context.clock().instant();
-    if (result instanceof Listing listing && isFinal(listing, mode)
+    boolean isKept = result instanceof Listing listing && isFinal(listing, mode);
+    if (isKept
         ? Jobs.created(job.get()).plus(LEASE_RENEWAL).isBefore(now)
         : Jobs.isSpent(job.get(), now)) {
       cluster.owned().delete(job.get());
