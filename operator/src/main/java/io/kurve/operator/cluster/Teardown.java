@@ -29,6 +29,7 @@ import io.kurve.operator.etcd.EtcdSecrets;
 import io.kurve.operator.etcd.EtcdVolumes;
 import io.kurve.operator.etcd.ServiceAddresses;
 import io.kurve.operator.kubernetes.Bindings;
+import io.kurve.operator.kubernetes.ClaimOrigins;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
@@ -40,7 +41,6 @@ import io.kurve.operator.reconcile.DiskOwnership;
 import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.tls.ClusterTls;
 import io.kurve.operator.volume.SavedVolumes;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -201,8 +201,9 @@ public final class Teardown {
         .forEach(mirror -> reconciliation.client().resource(mirror).delete());
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
-      new EtcdVolumes(reconciliation).deleteOwn();
+      new EtcdVolumes(reconciliation).deleteOwn(!secret.orElseThrow().ordersBootstrap());
       deleteEmptyClaims();
+      reportKeptClaims();
       new SavedVolumes(reconciliation).deleteReserved();
       ObjectStores.deleteCopies(reconciliation);
       tls.delete();
@@ -219,7 +220,6 @@ public final class Teardown {
    * that this cluster has not taken as a disk therefore stays, unless it never got a volume.
    */
   private void deleteEmptyClaims() {
-    List<String> kept = new ArrayList<>();
     for (PersistentVolumeClaim claim : owned.of(PersistentVolumeClaim.class, PodRole.CLAIM_AGENT)) {
       if (claim.getSpec().getVolumeName() == null
           && reconciliation
@@ -227,10 +227,17 @@ public final class Teardown {
               .toString()
               .equals(claim.getMetadata().getAnnotations().get(CREATED_FOR))) {
         owned.delete(claim);
-      } else if (!claim.isMarkedForDeletion()) {
-        kept.add(Owned.name(claim));
       }
     }
+  }
+
+  private void reportKeptClaims() {
+    List<String> kept =
+        Stream.of(PodRole.CLAIM_AGENT, PodRole.ETCD)
+            .flatMap(role -> owned.of(PersistentVolumeClaim.class, role).stream())
+            .filter(claim -> !claim.isMarkedForDeletion())
+            .map(Owned::name)
+            .toList();
     if (!kept.isEmpty()) {
       reconciliation
           .context()
@@ -252,7 +259,10 @@ public final class Teardown {
       Optional<KurveDisk.Claim> claim = DiskOwnership.ownClaim(reconciliation, disk);
       String volumeClaim = disk.getSpec().volumeClaim();
       if (wipe && claim.isPresent() && volumeClaim != null) {
-        owned.named(PersistentVolumeClaim.class, volumeClaim).ifPresent(owned::delete);
+        owned
+            .named(PersistentVolumeClaim.class, volumeClaim)
+            .filter(found -> !ClaimOrigins.mayBeSwapped(found, disk))
+            .ifPresent(owned::delete);
       } else if (wipe && claim.isPresent()) {
         Optional<String> why = wipe(agents.get(disk.getSpec().node()), disk, claim.get());
         if (why.isPresent()) {

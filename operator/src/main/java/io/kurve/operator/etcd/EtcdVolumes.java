@@ -1,7 +1,6 @@
 package io.kurve.operator.etcd;
 
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
-import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -9,6 +8,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeSpec;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.ZonesSpec;
+import io.kurve.operator.kubernetes.ClaimOrigins;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Nodes;
@@ -28,7 +28,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The volumes of etcd's members (ADR 067). A volume in a node's folder follows a change of {@code
@@ -156,22 +155,29 @@ public final class EtcdVolumes {
     owned.named(Pod.class, pod).ifPresent(owned::delete);
   }
 
-  /** Deletes the members' claims and volumes, except for folders of another cluster's id. */
-  public void deleteOwn() {
-    List<String> foreign =
-        owned.of(PersistentVolume.class, PodRole.ETCD).stream()
-            .filter(volume ->
-                clusterIdOf(volume)
-                    .filter(id -> !id.equals(reconciliation.id().toString()))
-                    .isPresent())
-            .map(Owned::name)
-            .toList();
-    // A local volume has the name of its claim.
-    Stream.<HasMetadata>concat(
-            owned.of(PersistentVolumeClaim.class, PodRole.ETCD).stream(),
-            owned.of(PersistentVolume.class, PodRole.ETCD).stream())
-        .filter(object -> !foreign.contains(Owned.name(object)))
+  /**
+   * Deletes the members' claims and volumes, except those that may hold another cluster's metadata.
+   *
+   * @param hasServed whether this cluster has ever kept its metadata in them
+   */
+  public void deleteOwn(boolean hasServed) {
+    for (PersistentVolumeClaim claim : owned.of(PersistentVolumeClaim.class, PodRole.ETCD)) {
+      // A local volume has the name of its claim.
+      if (owned
+          .named(PersistentVolume.class, Owned.name(claim))
+          .flatMap(this::hasOwnId)
+          .orElse(hasServed || ClaimOrigins.beganEmpty(claim))) {
+        owned.delete(claim);
+      }
+    }
+    owned.of(PersistentVolume.class, PodRole.ETCD).stream()
+        .filter(volume -> hasOwnId(volume).orElse(hasServed))
         .forEach(owned::delete);
+  }
+
+  /** Empty unless the volume is a member's folder. */
+  private Optional<Boolean> hasOwnId(PersistentVolume volume) {
+    return clusterIdOf(volume).map(reconciliation.id().toString()::equals);
   }
 
   /** The id in the path of a member's folder. Empty for other volumes. */

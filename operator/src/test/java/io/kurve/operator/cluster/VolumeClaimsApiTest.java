@@ -44,6 +44,19 @@ class VolumeClaimsApiTest extends WorldFixture {
   }
 
   @Test
+  void rule59AWipeKeepsTheEtcdClaimThatWasBroughtBackAfterTheInstall() {
+    install("{kurve.io/cluster: %s, kurve.io/role: claim-agent}".formatted(world.name), 1);
+    String etcd =
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %2$s, namespace: %1$s, labels: {kurve.io/cluster: %1$s, kurve.io/role: etcd}}, spec: {accessModes: [ReadWriteOnce], volumeName: '%3$s', resources: {requests: {storage: 2Gi}}}}";
+    world.create(etcd.formatted(world.name, "earlier-etcd", "earlier-metadata"));
+    world.create(etcd.formatted(world.name, "unbound-etcd", ""));
+
+    wipe();
+
+    assertThat(claims()).containsExactlyInAnyOrder(claim, "earlier-etcd");
+  }
+
+  @Test
   void claimsWithoutLabelsAreRecoveredAndOnlyThenWiped() {
     install("{}", 1);
 
