@@ -3,6 +3,7 @@ package io.kurve.operator.kubernetes;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.NodeStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.VolumeHandle;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,6 +19,8 @@ public final class Nodes {
   /** Autoscalers drain a node without a cordon. */
   private static final Set<String> REMOVAL_TAINTS =
       Set.of("karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler");
+
+  private static final String STAGED = "kubernetes.io/csi/" + VolumeHandle.CSI_DRIVER + "^";
 
   private Nodes() {}
 
@@ -50,6 +53,14 @@ public final class Nodes {
   public static boolean isReady(Node node) {
     return node.getStatus().getConditions().stream()
         .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
+  }
+
+  /** The handles of the Kurve volumes that the kubelet has last reported as in use. */
+  public static List<String> stagedHandles(Node node) {
+    return node.getStatus().getVolumesInUse().stream()
+        .filter(name -> name.startsWith(STAGED))
+        .map(name -> name.substring(STAGED.length()))
+        .toList();
   }
 
   public static String hostname(Node node) {

@@ -2,7 +2,6 @@ package io.kurve.operator.reconcile;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Node;
-import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
@@ -26,7 +25,6 @@ public enum OnlyNode {
   RELEASED;
 
   public static final String HOLDS = "kurve.io/holds-only-node";
-  private static final String STAGED = "kubernetes.io/csi/" + VolumeHandle.CSI_DRIVER + "^";
 
   public static OnlyNode of(List<Node> workers, Function<String, Set<String>> handlesOfDaemons) {
     if (workers.size() != 1) {
@@ -38,11 +36,7 @@ public enum OnlyNode {
 
   /** Whether the node has staged volumes other than those of DaemonSets, which a drain leaves. */
   public static boolean hasLeavingUsers(Node node, Function<String, Set<String>> handlesOfDaemons) {
-    List<String> staged =
-        node.getStatus().getVolumesInUse().stream()
-            .filter(name -> name.startsWith(STAGED))
-            .map(name -> name.substring(STAGED.length()))
-            .toList();
+    List<String> staged = Nodes.stagedHandles(node);
     return !handlesOfDaemons.apply(Owned.name(node)).containsAll(staged);
   }
 

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.reconcile.ClusterSecret;
@@ -68,16 +69,29 @@ public final class EarlierPublications {
     Map<String, Set<String>> attached = handlesByNode();
     for (Published one : published) {
       if (!attached.getOrDefault(one.host(), Set.of()).contains(one.handle())) {
-        Optional<KurveException> failure = Answer.failureOf(one.unpublish().get());
-        LOG.info(
-            "volume {} was published to {} without a VolumeAttachment: {}",
-            one.handle(),
-            one.host(),
-            failure.map(KurveException::oneLine).orElse("it is unpublished"));
-        complete &= failure.isEmpty();
+        complete &= !isStaged(one) && unpublish(one);
       }
     }
     return complete;
+  }
+
+  /** A pod keeps running after its PersistentVolume or its VolumeAttachment has been lost. */
+  private boolean isStaged(Published one) {
+    return reconciliation
+        .node(one.host())
+        // The list of a dead node's kubelet never changes.
+        .filter(node -> Nodes.isReady(node) && Nodes.stagedHandles(node).contains(one.handle()))
+        .isPresent();
+  }
+
+  private static boolean unpublish(Published one) {
+    Optional<KurveException> failure = Answer.failureOf(one.unpublish().get());
+    LOG.info(
+        "volume {} was published to {} without a VolumeAttachment: {}",
+        one.handle(),
+        one.host(),
+        failure.map(KurveException::oneLine).orElse("it is unpublished"));
+    return failure.isEmpty();
   }
 
   private boolean findOfVolumes(List<Published> found) {

@@ -60,11 +60,7 @@ class RecoveriesApiTest extends WorldFixture {
     world.passes(1);
     assertThat(published()).as("in the same Kubernetes").containsExactly("attached", "left");
 
-    Secret secret = ClusterSecret.find(world.context, world.name).orElseThrow().secret();
-    world.admin.resource(secret).delete();
-    secret.getMetadata().setResourceVersion(null);
-    secret.getMetadata().setUid(null);
-    world.admin.resource(secret).create();
+    recreateSecret();
     world.engine.beforeFence =
         () -> {
           throw new KurveException(ErrorCode.UNAVAILABLE, "no quorum", "wait");
@@ -81,6 +77,21 @@ class RecoveriesApiTest extends WorldFixture {
   }
 
   @Test
+  void aRestoredSecretEndsNoPublicationWhileALivingNodeHasTheVolumeStaged() {
+    ready();
+    long id = publish("staged").volume().id().value();
+    world.stage(1, world.cluster().getStatus().clusterId() + ":" + id);
+
+    recreateSecret();
+    world.passes(2);
+    assertThat(published()).as("without a PersistentVolume").containsExactly("staged");
+
+    world.stage(1);
+    world.passes(1);
+    assertThat(published()).isEmpty();
+  }
+
+  @Test
   void aRecoveryIntoAnExternalEtcdThatEndsBetweenTwoPassesCounts() {
     world.apply("etcd: {external: {endpoints: ['a:2379']}},");
     world.settle();
@@ -94,6 +105,14 @@ class RecoveriesApiTest extends WorldFixture {
     assertThat(world.condition(ClusterConditions.RECOVERED_FROM_DISKS).message())
         .startsWith("the metadata is complete again");
     assertThat(world.secretKeys()).contains("last-recovery").doesNotContain("from-disks");
+  }
+
+  private void recreateSecret() {
+    Secret secret = ClusterSecret.find(world.context, world.name).orElseThrow().secret();
+    world.admin.resource(secret).delete();
+    secret.getMetadata().setResourceVersion(null);
+    secret.getMetadata().setUid(null);
+    world.admin.resource(secret).create();
   }
 
   private Provisioned publish(String name) {

@@ -57,6 +57,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * One cluster on the API server, with a name, a namespace and three nodes of its own. What
@@ -234,6 +235,19 @@ final class World implements AutoCloseable {
   void cordon(int number) {
     cordoned.add(node(number));
     patch(Node.class, node(number), "{'spec':{'unschedulable':true}}");
+  }
+
+  /** Reports the volumes that the node's kubelet has staged. */
+  void stage(int number, String... handles) {
+    List<String> names =
+        Stream.of(handles).map("\"kubernetes.io/csi/csi.kurve.io^%s\""::formatted).toList();
+    admin
+        .nodes()
+        .withName(node(number))
+        .subresource("status")
+        .patch(
+            PatchContext.of(PatchType.JSON_MERGE),
+            "{\"status\":{\"volumesInUse\":%s}}".formatted(names));
   }
 
   KurveCluster cluster() {
