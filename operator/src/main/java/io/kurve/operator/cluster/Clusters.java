@@ -24,6 +24,7 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.SoleServers.DrainOrder;
 import io.kurve.operator.disk.Chunkservers;
 import io.kurve.operator.disk.DiskVolumes;
 import io.kurve.operator.disk.Disks;
@@ -267,10 +268,9 @@ public final class Clusters {
       report.find(Condition.READY, refusal.get());
       return;
     }
-    Reconciliation reconciliation =
-        withDrainOrder(reconciliation(cluster, secret.id(), Optional.of(secret), tls));
-    try (Engine _ = reconciliation.engine()) {
-      OnlyNodeDrain.applyBudgets(reconciliation);
+    Reconciliation plain = reconciliation(cluster, secret.id(), Optional.of(secret), tls);
+    try (Engine _ = plain.engine()) {
+      Reconciliation reconciliation = orderDrains(plain);
       // A new driver would give empty volumes to claims whose records are not reserved yet (rule
       // 61).
       if (!secret.hasRestoredClaims()
@@ -295,9 +295,13 @@ public final class Clusters {
     report.tls = tls.summary();
   }
 
-  private static Reconciliation withDrainOrder(Reconciliation plain) {
+  private static Reconciliation orderDrains(Reconciliation plain) {
     OnlyNode state = OnlyNodeDrain.find(plain.client(), plain.spec());
-    return plain.on(state, state == OnlyNode.NOT_ALONE ? SoleServers.heldRoles(plain) : Set.of());
+    DrainOrder order =
+        state == OnlyNode.NOT_ALONE ? SoleServers.drainOrder(plain) : DrainOrder.NONE;
+    Reconciliation ordered = plain.on(state, order.heldRoles());
+    OnlyNodeDrain.applyBudgets(ordered, order.needsOperator());
+    return ordered;
   }
 
   private void tellDriver(Reconciliation reconciliation, ClusterSecret secret, ClusterTls tls) {

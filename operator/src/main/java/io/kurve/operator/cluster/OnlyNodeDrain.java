@@ -39,8 +39,10 @@ final class OnlyNodeDrain {
   /**
    * Opens the budgets before any call to a server can fail, and holds the operator until all
    * clusters have done so.
+   *
+   * @param needsOperator whether {@link SoleServers} need the operator on one of several nodes
    */
-  static void applyBudgets(Reconciliation reconciliation) {
+  static void applyBudgets(Reconciliation reconciliation, boolean needsOperator) {
     OnlyNode state = reconciliation.onlyNode();
     Owned owned = reconciliation.owned();
     if (state == OnlyNode.RELEASED) {
@@ -58,11 +60,15 @@ final class OnlyNodeDrain {
                 .inNamespace(reconciliation.context().namespace()));
     Optional<PodDisruptionBudget> existing =
         all.stream().filter(budget -> Owned.name(budget).equals(name)).findFirst();
-    if (state == OnlyNode.HELD && existing.isEmpty()) {
+    boolean holds = state == OnlyNode.HELD || needsOperator;
+    if (holds && existing.isEmpty()) {
       owned.apply(PodDisruptionBudget.class, operator);
-    } else if (state != OnlyNode.HELD
+    } else if (!holds
         && all.stream().allMatch(budget -> Owned.label(budget, OnlyNode.HOLDS).isEmpty())) {
-      existing.ifPresent(owned::delete);
+      // Another cluster may need the budget that it has created.
+      existing
+          .filter(budget -> Owned.label(budget, Owned.CLUSTER).equals(reconciliation.name()))
+          .ifPresent(owned::delete);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.kurve.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.failover.VolumeUsers;
@@ -11,6 +12,8 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.reconcile.OnlyNode;
 import io.kurve.operator.reconcile.Reconciliation;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +27,7 @@ import java.util.stream.Stream;
  * (rule 63). A pod can't stop while its volume has no quorum, so these servers leave last:
  *
  * <pre>
- *   the node's pods with volumes ─> chunkservers, a metaserver ─> etcd, an MDS
+ *   the node's pods with volumes ─> chunkservers, a metaserver ─> etcd, an MDS ─> the last operator
  * </pre>
  *
  * A drain evicts at once, so a role's budget is closed beforehand. A budget can only count pods,
@@ -39,24 +42,60 @@ final class SoleServers {
    */
   record Server(PodRole role, String node, boolean sole) {}
 
+  /**
+   * @param heldRoles the roles whose budgets must allow no eviction now
+   * @param needsOperator whether a drain could evict the operator before a sole server has left
+   */
+  record DrainOrder(Set<PodRole> heldRoles, boolean needsOperator) {
+    static final DrainOrder NONE = new DrainOrder(Set.of(), false);
+  }
+
   private SoleServers() {}
 
-  /** The roles whose budgets must allow no eviction now. */
-  static Set<PodRole> heldRoles(Reconciliation reconciliation) {
+  static DrainOrder drainOrder(Reconciliation reconciliation) {
     List<Server> servers =
         Stream.of(PodRole.CHUNKSERVER, PodRole.METASERVER, PodRole.ETCD, PodRole.MDS)
             .flatMap(role -> servers(reconciliation, role))
             .toList();
     if (servers.stream().noneMatch(Server::sole)) {
-      return Set.of();
+      return DrainOrder.NONE;
     }
+    List<Node> drained =
+        Nodes.summaries(reconciliation.client(), Map.of()).stream()
+            .filter(Nodes::isBeingDrained)
+            .toList();
+    Set<String> nodes = new HashSet<>(nodesOfOperator(reconciliation));
+    drained.stream().filter(Nodes::isReady).map(Owned::name).forEach(nodes::add);
+    return new DrainOrder(
+        heldRoles(reconciliation, servers, drained),
+        servers.stream().anyMatch(server -> server.sole() && nodes.contains(server.node())));
+  }
+
+  private static Set<String> nodesOfOperator(Reconciliation reconciliation) {
+    Map<String, String> labels = new HashMap<>();
+    reconciliation
+        .manifests()
+        .operatorBudget()
+        .at("/spec/selector/matchLabels")
+        .properties()
+        .forEach(label -> labels.put(label.getKey(), label.getValue().asText()));
+    return Pods.nodesOf(
+        Pages.stream(
+                reconciliation
+                    .client()
+                    .pods()
+                    .inNamespace(reconciliation.context().namespace())
+                    .withLabels(labels))
+            .filter(Pods::isReady)
+            .toList());
+  }
+
+  private static Set<PodRole> heldRoles(
+      Reconciliation reconciliation, List<Server> servers, List<Node> drained) {
     KubernetesClient client = reconciliation.client();
     return heldRoles(
         servers,
-        Nodes.summaries(client, Map.of()).stream()
-            .filter(Nodes::isBeingDrained)
-            .map(Owned::name)
-            .collect(Collectors.toSet()),
+        drained.stream().map(Owned::name).collect(Collectors.toSet()),
         name ->
             reconciliation
                 .node(name)

@@ -1,4 +1,4 @@
-# On the only node, the operator must stay until it has opened the other budgets.
+# On the only node, and beside a server without a replacement, an operator must stay until it has opened the other budgets.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

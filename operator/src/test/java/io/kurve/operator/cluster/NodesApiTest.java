@@ -212,15 +212,18 @@ class NodesApiTest extends WorldFixture {
     world.apply("etcd: {members: 1}, mds: {replicas: 1}, pool: {replicas: 1},");
     world.settle();
     world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "the only replica");
+    startOperatorOn(1);
     world.passes(1);
     assertThat(openBudgets()).containsExactly("mds");
 
-    stage("'kubernetes.io/csi/csi.kurve.io^database'");
+    assertThat(holdsOperator()).as("the operator is held before the drain").isTrue();
+
+    world.stage(1, "database");
     world.cordon(1);
     world.passes(1);
     assertThat(openBudgets()).as("while a volume is staged").containsExactly("mds");
 
-    stage("");
+    world.stage(1);
     world.passes(1);
     assertThat(openBudgets()).containsExactly("chunkserver", "mds");
     assertThat(world.admin.pods().resource(world.pods(PodRole.CHUNKSERVER).getFirst()).evict())
@@ -228,17 +231,30 @@ class NodesApiTest extends WorldFixture {
     world.passes(5);
     assertThat(world.pods(PodRole.CHUNKSERVER)).noneMatch(Pods::isReady);
     assertThat(openBudgets()).containsExactly("etcd", "mds");
+
+    assertThat(holdsOperator()).as("the operator is held until etcd has left").isTrue();
+    assertThat(world.admin.pods().resource(world.pods(PodRole.ETCD).getFirst()).evict()).isTrue();
+    world.passes(3);
+    assertThat(holdsOperator()).isFalse();
   }
 
-  private void stage(String volumes) {
+  private void startOperatorOn(int node) {
+    world.create(
+        "{apiVersion: v1, kind: Pod, metadata: {name: operator, namespace: %s, labels: {app.kubernetes.io/name: kurve, app.kubernetes.io/component: operator}}, spec: {nodeName: %s, containers: [{name: kurve, image: kurve}]}}"
+            .formatted(world.name, world.node(node)));
     world
         .admin
-        .nodes()
-        .withName(world.node(1))
+        .pods()
+        .inNamespace(world.name)
+        .withName("operator")
         .subresource("status")
         .patch(
             PatchContext.of(PatchType.JSON_MERGE),
-            "{'status':{'volumesInUse':[%s]}}".formatted(volumes).replace('\'', '"'));
+            "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}");
+  }
+
+  private boolean holdsOperator() {
+    return world.owned().named(PodDisruptionBudget.class, "kurve-operator-only-node").isPresent();
   }
 
   private List<String> openBudgets() {
