@@ -83,6 +83,9 @@ public final class Metaservers {
       if (!waitForMds(reconciliation)) {
         owned.apply(Deployment.class, wanted);
       }
+    } else if (deployment().isPresent()) {
+      // The upgrade may be waiting for the very drain that this budget holds.
+      reconciliation.applyBudget(PodRole.METASERVER, count(), 1, true);
     }
     return Optional.of(state());
   }

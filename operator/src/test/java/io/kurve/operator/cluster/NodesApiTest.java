@@ -238,6 +238,23 @@ class NodesApiTest extends WorldFixture {
     assertThat(holdsOperator()).isFalse();
   }
 
+  @Test
+  void theOnlyMetaserverCanLeaveWhileAnUpgradeWaits() {
+    world.engine.serve(1, "files", Optional.empty());
+    world.apply("fileSystems: {metaservers: 1},");
+    world.settle();
+    world.cordon(1);
+    world.cordon(2);
+    world.passes(1);
+    assertThat(openBudgets()).doesNotContain("metaserver");
+
+    world.change("{'image':'kurve:2'}");
+    world.cordon(3);
+    world.passes(1);
+
+    assertThat(openBudgets()).contains("metaserver");
+  }
+
   private void startOperatorOn(int node) {
     world.create(
         "{apiVersion: v1, kind: Pod, metadata: {name: operator, namespace: %s, labels: {app.kubernetes.io/name: kurve, app.kubernetes.io/component: operator}}, spec: {nodeName: %s, containers: [{name: kurve, image: kurve}]}}"
