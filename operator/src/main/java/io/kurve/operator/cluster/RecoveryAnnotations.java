@@ -108,19 +108,19 @@ record RecoveryAnnotations(
   }
 
   String remedyWhileWaiting() {
-    Optional<String> spent =
-        SpentAnnotations.NAMES.stream()
-            .filter(name -> SpentAnnotations.isSpent(annotations, name))
-            .findFirst();
-    if (spent.isPresent()) {
-      return "wait, and start the nodes that are down; the annotation %s is from before this recovery and is ignored; only if it is true again: kubectl annotate kurvecluster/%s %s-"
-          .formatted(spent.get(), cluster, SpentAnnotations.markOf(spent.get()));
+    if (hasInvalidName()) {
+      return "correct the annotation %s: it takes the names of disks, separated by commas"
+          .formatted(LOST);
     }
-    return hasInvalidName()
-        ? "correct the annotation %s: it takes the names of disks, separated by commas"
+    return "wait, and start the nodes that are down; name permanently lost disks in the annotation %s (docs/operate/recover-from-disks.md); `kurve cluster status` names any further step"
             .formatted(LOST)
-        : "wait, and start the nodes that are down; name permanently lost disks in the annotation %s (docs/operate/recover-from-disks.md); `kurve cluster status` names any further step"
-            .formatted(LOST);
+        + SpentAnnotations.NAMES.stream()
+            .filter(name -> SpentAnnotations.isSpent(annotations, name))
+            .findFirst()
+            .map(name ->
+                "; the annotation %s is from before this recovery and is ignored; only if it is true again: kubectl annotate kurvecluster/%s %s-"
+                    .formatted(name, cluster, SpentAnnotations.markOf(name)))
+            .orElse("");
   }
 
   private boolean hasInvalidName() {

@@ -57,7 +57,12 @@ final class RecoveryAnnotationsTest {
 
     annotations.put(RecoveryAnnotations.LOST, "b");
     assertThat(of(annotations).mdsOptions()).isEqualTo("--from-disks --lost b");
-    assertThat(of(annotations).remedyWhileWaiting()).endsWith("kurve.io/accept-loss-spent-");
+    assertThat(of(annotations).remedyWhileWaiting())
+        .contains("name permanently lost disks")
+        .endsWith("kurve.io/accept-loss-spent-");
+
+    annotations.put(RecoveryAnnotations.LOST, "b c");
+    assertThat(of(annotations).remedyWhileWaiting()).startsWith("correct the annotation");
   }
 
   @Test
