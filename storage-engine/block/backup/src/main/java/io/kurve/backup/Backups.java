@@ -151,13 +151,17 @@ public final class Backups implements StoredBackups {
                 Collectors.groupingBy(
                     one -> source(one).cluster() + " " + one.entry().name().volume(),
                     TreeMap::new,
-                    Collectors.toCollection(ArrayList::new)))
+                    Collectors.toList()))
             .values()) {
-      Chronology chronology =
-          new Chronology(series.stream().map(Catalog.Described::backup).toList(), repository.now());
+      List<Backup> backups = series.stream().map(Catalog.Described::backup).toList();
+      Chronology chronology = new Chronology(backups, repository.now());
       wrongDates.addAll(chronology.warnings());
-      series.sort(Comparator.comparing(Catalog.Described::backup, chronology.order()));
-      surplus.addAll(beforeNewest(series, keep));
+      // This host's clock may be the wrong one, so a deletion must be right without that clock too.
+      Set<Catalog.Described> certain =
+          Set.copyOf(beforeNewest(series, Chronology.withoutClock(backups), keep));
+      beforeNewest(series, chronology, keep).stream()
+          .filter(certain::contains)
+          .forEach(surplus::add);
     }
     List<String> passedOver =
         all.stream()
@@ -181,7 +185,11 @@ public final class Backups implements StoredBackups {
 
   /** The backups that are followed by this many complete ones. */
   private static List<Catalog.Described> beforeNewest(
-      List<Catalog.Described> oldestFirst, int keep) {
+      List<Catalog.Described> series, Chronology chronology, int keep) {
+    List<Catalog.Described> oldestFirst =
+        series.stream()
+            .sorted(Comparator.comparing(Catalog.Described::backup, chronology.order()))
+            .toList();
     int end = oldestFirst.size();
     int kept = 0;
     while (end > 0 && kept < keep) {

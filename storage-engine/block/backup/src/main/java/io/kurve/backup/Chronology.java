@@ -59,6 +59,11 @@ public final class Chronology {
     }
   }
 
+  /** A chronology that does not depend on this host's clock, because no date is in its future. */
+  static Chronology withoutClock(List<Backup> backups) {
+    return new Chronology(backups, Instant.MAX.minus(BackupDates.MAX_CLOCK_SKEW));
+  }
+
   private void correct(Description backup) {
     byDate.stream()
         .takeWhile(other -> date(other).isBefore(date(backup)))

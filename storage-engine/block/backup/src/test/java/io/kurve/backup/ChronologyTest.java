@@ -94,4 +94,17 @@ final class ChronologyTest {
           .containsExactly("a", "b", "c");
     }
   }
+
+  @Test
+  void thePrunersWrongClockDeletesNoNewestBackup() {
+    snapshot("old", Duration.ZERO);
+    Instant between = rig.now;
+    backUp("new", Duration.ZERO);
+    upload("old");
+    rig.now = between;
+
+    prune(1);
+
+    assertThat(names(rig.list())).contains("new");
+  }
 }
