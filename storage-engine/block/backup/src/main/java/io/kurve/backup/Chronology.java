@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.BackupDates;
+import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.unit.Moment;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -21,7 +23,8 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>Its snapshot has a lower id in the same cluster. Ids can repeat after a recovery.
  *   <li>The backup has a lower id. An old snapshot can be backed up late.
- *   <li>Only its date is in the future. This host's clock can be behind.
+ *   <li>Only its date is in the future, and both are of one volume or claim. This host's clock can
+ *       be behind, and the uploads of different claims often start out of order.
  * </ul>
  */
 public final class Chronology {
@@ -80,10 +83,18 @@ public final class Chronology {
                 backup.source().cluster().equals(other.source().cluster())
                     && backup.source().snapshot().compareTo(other.source().snapshot()) < 0,
                 backup.id().compareTo(other.id()) < 0,
-                isInFuture(backup) && !isInFuture(other))
+                isInFuture(backup) && !isInFuture(other) && areOfSameData(backup, other))
             .filter(Boolean::booleanValue)
             .count()
         >= 2;
+  }
+
+  private static boolean areOfSameData(Description one, Description other) {
+    return one.name().volume().equals(other.name().volume())
+        || Stream.of(BackupLabelKeys.NAMESPACE, BackupLabelKeys.CLAIM)
+            .allMatch(key ->
+                one.labels().containsKey(key)
+                    && Objects.equals(one.labels().get(key), other.labels().get(key)));
   }
 
   private static Instant date(Description backup) {

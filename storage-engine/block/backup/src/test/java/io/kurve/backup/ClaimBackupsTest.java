@@ -107,6 +107,22 @@ final class ClaimBackupsTest {
   }
 
   @Test
+  void anotherClaimsLateUploadAndAReadersWrongClockHideNoNewestBackup() {
+    cluster.time = Optional.of(Instant.ofEpochSecond(3600));
+    cluster.snapshot(cluster.add(VolumeFixture.builder().name("queued")), "1");
+    backUp(2 * 3600, 0, "data");
+    backUp(3 * 3600, 0, "data");
+    rig.now = rig.now.plusSeconds(60);
+    rig.create(
+        rig.bucket,
+        cluster,
+        new BackupCreator.Request(new BackupName("queued", "1"), Map.of(), rig.key, true));
+    rig.now = Instant.ofEpochSecond(2 * 3600);
+
+    assertThat(chosen()).containsExactly("data@10800");
+  }
+
+  @Test
   void aRestoreOfEitherNamespaceSaysThatAFileSystemIsNotSharedAgain() {
     moreLabels = Map.of(BackupLabelKeys.SHARED_WITH, "audit/old:reports/files");
     backUp(1, 1, "files");
