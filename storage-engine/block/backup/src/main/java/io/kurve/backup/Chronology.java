@@ -105,6 +105,10 @@ public final class Chronology {
     return BackupDates.isInFuture(date(backup), now);
   }
 
+  boolean hasPassed(Instant time) {
+    return !time.isAfter(now);
+  }
+
   /** Oldest first, beginning with the backups that have no readable record. */
   public Comparator<Backup> order() {
     Comparator<Description> order =

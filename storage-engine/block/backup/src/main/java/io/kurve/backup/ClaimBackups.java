@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.unit.Moment;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -76,17 +77,19 @@ public final class ClaimBackups {
           .thenComparing(one -> one.backup().id());
 
   /**
-   * By namespace and claim. The dates decide, as they must for a search up to some date.
+   * Chooses the backups that were really made last, by namespace and claim. For a time in the past
+   * the dates decide, because a backup that is dated back may have been made after that time.
    *
+   * @param all without those whose date is after {@code asOf}
    * @throws KurveException INVALID_ARGUMENT if a person must choose a cluster or a schedule
    */
-  public static List<Choice> choose(List<Candidate> all) {
-    return choose(all, BY_TIME);
-  }
-
-  /** Chooses the backups that were really made last, whatever their dates. */
-  public static List<Choice> choose(List<Candidate> all, Chronology chronology) {
-    return choose(all, Comparator.comparing(Candidate::backup, chronology.order()));
+  public static List<Choice> choose(
+      List<Candidate> all, Chronology chronology, Optional<Instant> asOf) {
+    return choose(
+        all,
+        asOf.filter(chronology::hasPassed).isPresent()
+            ? BY_TIME
+            : Comparator.comparing(Candidate::backup, chronology.order()));
   }
 
   private static List<Choice> choose(List<Candidate> all, Comparator<Candidate> order) {

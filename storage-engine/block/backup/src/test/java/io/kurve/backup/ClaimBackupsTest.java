@@ -51,7 +51,11 @@ final class ClaimBackupsTest {
   }
 
   private List<String> chosen() {
-    return ClaimBackups.choose(candidates(), new Chronology(rig.list(), rig.now)).stream()
+    return chosen(Optional.empty());
+  }
+
+  private List<String> chosen(Optional<Instant> asOf) {
+    return ClaimBackups.choose(candidates(), new Chronology(rig.list(), rig.now), asOf).stream()
         .map(choice ->
             choice
                 .backup()
@@ -82,6 +86,16 @@ final class ClaimBackupsTest {
     backUp(2, 0, "data");
 
     assertThat(chosen()).containsExactly("data@2", "wal@1");
+  }
+
+  @Test
+  void aStandbysSearchPassesOverAMisdatedGroupWhenThatDateArrives() {
+    backUp(9000, 1, "data");
+    backUp(3000, 1, "data");
+    rig.now = Instant.ofEpochSecond(9000);
+
+    assertThat(chosen(Optional.of(rig.now.plusSeconds(900)))).containsExactly("data@3000");
+    assertThat(chosen(Optional.of(rig.now))).as("of the past").containsExactly("data@9000");
   }
 
   @Test

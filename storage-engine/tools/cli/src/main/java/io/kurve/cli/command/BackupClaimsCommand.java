@@ -149,7 +149,7 @@ final class BackupClaimsCommand implements Callable<Integer> {
             .flatMap(List::stream)
             .toList();
     List<ClaimBackups.Choice> choices =
-        asOf == null ? ClaimBackups.choose(inTime, chronology) : ClaimBackups.choose(inTime);
+        ClaimBackups.choose(inTime, chronology, Optional.ofNullable(asOf));
     leases.ifPresent(own -> {
       own.hold(choices.stream().flatMap(choice -> choice.backup().stream()).toList());
       own.endOthers();
