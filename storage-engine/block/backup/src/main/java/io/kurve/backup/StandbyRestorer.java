@@ -206,8 +206,10 @@ public final class StandbyRestorer {
     }
     StandbyPoint base = points.getLast();
     if (!base.source().equals(sourceOf(backup))
-        // A volume that seems newer than its own snapshot was created under a wrong clock.
-        || (backup.volumeCreated().isAfter(base.taken())
+        // The dates are the last resort. A volume that seems newer than its own snapshot was
+        // created under a wrong clock.
+        || (base.creation().equals(StandbyPoint.UNKNOWN_CREATION)
+            && backup.volumeCreated().isAfter(base.taken())
             && !backup.volumeCreated().isAfter(backup.source().taken()))
         // An older volume can get the source's name too, as it leaves the recycle bin.
         || Stream.of(base.creation(), creationOf(backup))

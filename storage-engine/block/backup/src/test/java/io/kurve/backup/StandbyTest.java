@@ -427,6 +427,18 @@ final class StandbyTest {
   }
 
   @Test
+  void aFirstPointThatIsDatedBeforeItsVolumeKeepsOutNoLaterOne() {
+    rig.volume.record = VolumeFixture.from(rig.volume.record).created(rig.now).build();
+    rig.cluster.time = Optional.of(rig.now.minus(Duration.ofDays(3000)));
+    follow("wrong", 0);
+    rig.cluster.time = Optional.of(rig.now.plusSeconds(1));
+
+    follow("b", MIB);
+
+    assertNewestPointIs("b");
+  }
+
+  @Test
   void r10APromotionLeavesAnOrdinaryVolumeAloneAndNamesNoInstant() {
     rig.snapshot("a", 0);
 
