@@ -48,8 +48,10 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FolderStore.class);
   private static final String UPLOADS = ".uploads";
   private static final Duration MAX_UPLOAD_AGE = Duration.ofDays(1);
-  private static final Pattern UPLOAD_NAME =
-      Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  private static final String UUID_PATTERN = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+
+  /** Tells a temporary entry of the root from a foreign one, and hides it from listings. */
+  private static final String ROOT_UPLOAD = ".upload-";
 
   /** All parts of keys have this form, unlike a NAS's .snapshot, @eaDir, #recycle or lost+found. */
   private static final Pattern KEY_PART = Pattern.compile("[a-z0-9][-a-z0-9._]*");
@@ -170,7 +172,7 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
   }
 
   private void createThroughRoot(Path directory) throws IOException {
-    Path temporary = Files.createDirectory(root.resolve(UUID.randomUUID().toString()));
+    Path temporary = Files.createDirectory(root.resolve(ROOT_UPLOAD + UUID.randomUUID()));
     access.applyToDirectory(temporary);
     try {
       Files.move(temporary, directory);
@@ -186,7 +188,9 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
   private Path newUpload() throws IOException {
     Path uploads = root.resolve(UPLOADS);
     createDirectory(uploads);
-    return (access.passesOnGroup(uploads) ? uploads : root).resolve(UUID.randomUUID().toString());
+    return access.passesOnGroup(uploads)
+        ? uploads.resolve(UUID.randomUUID().toString())
+        : root.resolve(ROOT_UPLOAD + UUID.randomUUID());
   }
 
   private static void sync(Path directory) throws IOException {
@@ -244,20 +248,21 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
     return change(
         rootKey + UPLOADS,
         () -> {
-          for (Path directory : List.of(root.resolve(UPLOADS), root)) {
-            names(directory).stream()
-                .filter(UPLOAD_NAME.asMatchPredicate())
-                .forEach(name -> deleteIfOld(directory.resolve(name), now));
-          }
+          deleteOld(root.resolve(UPLOADS), "", now);
+          deleteOld(root, ROOT_UPLOAD, now);
           return true;
         });
+  }
+
+  private void deleteOld(Path directory, String prefix, Instant now) throws IOException {
+    names(directory, Pattern.compile(Pattern.quote(prefix) + UUID_PATTERN))
+        .forEach(name -> deleteIfOld(directory.resolve(name), now));
   }
 
   /** A file that stays costs only its space, so it must not stop a backup. */
   private static void deleteIfOld(Path upload, Instant now) {
     try {
       if (attributes(upload)
-          .filter(BasicFileAttributes::isRegularFile)
           .filter(file -> file.lastModifiedTime().toInstant().plus(MAX_UPLOAD_AGE).isBefore(now))
           .isPresent()) {
         Files.deleteIfExists(upload);
@@ -318,9 +323,9 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
 
   /** One reading of a changing directory can miss both a deleted entry and its replacement. */
   private List<String> stableNames(Path directory) throws IOException {
-    Set<String> previous = names(directory);
+    Set<String> previous = names(directory, KEY_PART);
     for (int reading = 1; reading < MAX_READINGS; reading++) {
-      Set<String> current = names(directory);
+      Set<String> current = names(directory, KEY_PART);
       if (current.equals(previous)) {
         return List.copyOf(current);
       }
@@ -329,10 +334,10 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
     throw new IOException("the directory has changed during each of " + MAX_READINGS + " readings");
   }
 
-  private Set<String> names(Path directory) throws IOException {
+  private Set<String> names(Path directory, Pattern wanted) throws IOException {
     try {
       return directories.names(directory).stream()
-          .filter(KEY_PART.asMatchPredicate())
+          .filter(wanted.asMatchPredicate())
           .collect(Collectors.toSet());
     } catch (NoSuchFileException _) {
       requireRoot();

@@ -136,6 +136,17 @@ final class FolderStoreTest {
   }
 
   @Test
+  void theCleanupOfTheRootDeletesOnlyTheStoresTemporaryEntries() throws IOException {
+    Path foreign = Files.createFile(root.resolve(UUID.randomUUID().toString()));
+    Files.createFile(root.resolve(".upload-" + UUID.randomUUID()));
+    Files.createDirectory(root.resolve(".upload-" + UUID.randomUUID()));
+
+    await(store.deleteOldUploads(Instant.now().plus(Duration.ofDays(2))));
+
+    assertThat(root.toFile().listFiles()).containsExactly(foreign.toFile());
+  }
+
+  @Test
   void aLoopOfLinksOrAChangingForeignFileFailsNoListing() throws IOException {
     Files.createSymbolicLink(root.resolve("loop"), Path.of("loop"));
     try (FolderStore busy =
