@@ -78,9 +78,16 @@ record SelectedClaims(List<Bound> claims) {
                 .containsAll(spec.claimSelector().entrySet()));
   }
 
+  /**
+   * Other claims can have a pod as their owner too, such as those of a StatefulSet that shrinks.
+   */
   private static boolean isEphemeral(PersistentVolumeClaim claim) {
     return claim.getMetadata().getOwnerReferences().stream()
-        .anyMatch(owner -> owner.getApiVersion().equals("v1") && owner.getKind().equals("Pod"));
+        .anyMatch(owner ->
+            owner.getApiVersion().equals("v1")
+                && owner.getKind().equals("Pod")
+                && Boolean.TRUE.equals(owner.getController())
+                && Owned.name(claim).startsWith(owner.getName() + "-"));
   }
 
   /** The claims of one file system would all ask for a snapshot of the same name. */

@@ -184,10 +184,7 @@ class SchedulesApiTest extends BackupFixture {
     patch(
         world.admin.persistentVolumes().withName(tenant + "-files").require(),
         "{'metadata':{'annotations':{'pv.kubernetes.io/provisioned-by':'csi.kurve.io'}}}");
-    claim("web-scratch", handle("8"), "yes");
-    patch(
-        claim("web-scratch"),
-        "{'metadata':{'ownerReferences':[{'apiVersion':'v1','kind':'Pod','name':'web','uid':'1'}]}}");
+    claimOfPod("web-scratch", handle("8"), true);
     schedule("groupByNamespace: true, " + BACKUPS);
     patch(schedule(), "{'spec':{'namespaces':['" + tenant + "*']}}");
 
@@ -209,6 +206,21 @@ class SchedulesApiTest extends BackupFixture {
         .containsExactlyInAnyOrder(tenant + "/files", reports + "/data");
     assertThat(world.engine.fileSystemSnapshots).hasSize(1);
     assertThat(readiness().holds()).isTrue();
+  }
+
+  @Test
+  @Tag("long")
+  void aClaimThatAPodOwnsIsSelectedUnlessItIsEphemeral() {
+    claimOfPod("data-web", handle("7"), true);
+    claimOfPod("web-data", handle("8"), false);
+    claimOfPod("web-scratch", handle("9"), true);
+    schedule("keepSnapshots: 1");
+
+    run();
+
+    assertThat(schedule().getStatus().claims())
+        .map(one -> one.name())
+        .containsExactlyInAnyOrder("data-web", "web-data");
   }
 
   @Test
@@ -756,6 +768,14 @@ class SchedulesApiTest extends BackupFixture {
     world.create(
         "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %s, name: %s, uid: %s}, csi: {driver: csi.kurve.io, volumeHandle: '%s'}}}"
             .formatted(volume, namespace, name, uid, handle));
+  }
+
+  private void claimOfPod(String name, String handle, boolean isController) {
+    claim(name, handle, "yes");
+    patch(
+        claim(name),
+        "{'metadata':{'ownerReferences':[{'apiVersion':'v1','kind':'Pod','name':'web','uid':'1','controller':%s}]}}"
+            .formatted(isController));
   }
 
   private String claimText(String namespace, String name, String volume, String label) {
