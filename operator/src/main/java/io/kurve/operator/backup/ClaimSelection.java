@@ -82,16 +82,21 @@ final class ClaimSelection {
         report.claims.stream()
             .filter(claim -> claim.handle.isPresent())
             .collect(Collectors.groupingBy(claim -> claim.namespace));
-    Set<String> namespaces =
-        selected.namespacesBeingDeleted(client, name -> last.getOrDefault(name, List.of()).size());
-    namespaces.stream()
-        .flatMap(name -> last.getOrDefault(name, List.of()).stream().limit(1))
-        .forEach(claim ->
-            report.note(
-                claim,
-                Reason.BackupWarning,
-                "no group starts while the namespace or all its remaining claims are being deleted — if this lasts, stop the pods that use those claims"));
-    return namespaces;
+    Map<String, SelectedClaims.Deletion> deletions =
+        selected.deletions(client, name -> last.getOrDefault(name, List.of()).size());
+    String message =
+        "no group starts while the namespace or all its remaining claims are being deleted — if this lasts, stop the pods that use those claims";
+    deletions.forEach((namespace, deletion) -> {
+      List<ClaimProgress> members = last.getOrDefault(namespace, List.of());
+      members.stream().limit(1).forEach(claim -> report.note(claim, Reason.BackupWarning, message));
+      // Pods can write to deleted claims for weeks, so the schedule must not look healthy.
+      if (deletion == SelectedClaims.Deletion.OF_CLAIMS) {
+        members.stream()
+            .filter(selected::has)
+            .forEach(claim -> claim.recordFailure(report.now(), message));
+      }
+    });
+    return deletions.keySet();
   }
 
   private static ClaimProgress describe(

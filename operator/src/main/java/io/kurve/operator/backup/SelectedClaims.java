@@ -12,6 +12,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,11 @@ record SelectedClaims(List<Bound> claims) {
     String title() {
       return namespace() + "/" + Owned.name(claim);
     }
+  }
+
+  enum Deletion {
+    OF_NAMESPACE,
+    OF_CLAIMS
   }
 
   /** Only the owner's PersistentVolume is provisioned; users write the others themselves. */
@@ -116,18 +122,23 @@ record SelectedClaims(List<Bound> claims) {
    *
    * @param lastGroupSize gives the number of members that a namespace had in the last run
    */
-  Set<String> namespacesBeingDeleted(
-      KubernetesClient client, ToLongFunction<String> lastGroupSize) {
-    return claims.stream()
+  Map<String, Deletion> deletions(KubernetesClient client, ToLongFunction<String> lastGroupSize) {
+    Map<String, Deletion> deletions = new HashMap<>();
+    claims.stream()
         .filter(one -> handleOf(one.volume()).isPresent())
         .collect(Collectors.groupingBy(Bound::namespace))
-        .entrySet()
-        .stream()
-        .filter(group ->
-            isRemainder(group.getValue(), lastGroupSize.applyAsLong(group.getKey()))
-                || isTerminating(client, group.getKey()))
-        .map(Map.Entry::getKey)
-        .collect(Collectors.toSet());
+        .forEach((namespace, members) -> {
+          if (isTerminating(client, namespace)) {
+            deletions.put(namespace, Deletion.OF_NAMESPACE);
+          } else if (isRemainder(members, lastGroupSize.applyAsLong(namespace))) {
+            deletions.put(namespace, Deletion.OF_CLAIMS);
+          }
+        });
+    return deletions;
+  }
+
+  boolean has(ClaimProgress claim) {
+    return claims.stream().anyMatch(one -> one.title().equals(claim.title()));
   }
 
   /** A deleted claim that a pod keeps using still gets backups, unless its group has shrunk. */

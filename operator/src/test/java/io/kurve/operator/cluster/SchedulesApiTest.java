@@ -161,9 +161,12 @@ class SchedulesApiTest extends BackupFixture {
     patch(claim("wal"), "{'metadata':{'finalizers':null}}");
     run();
     assertThat(snapshots()).as("of the remainder").hasSize(2);
+    assertThat(readiness().holds()).isFalse();
+    assertThat(readiness().message()).contains(tenant + "/data: no group starts");
 
     claim("new", handle("9"), "yes");
     run();
+    assertThat(readiness().holds()).isTrue();
     assertThat(snapshots()).as("of a namespace that goes on").hasSize(4);
 
     world.admin.namespaces().withName(tenant).delete();
