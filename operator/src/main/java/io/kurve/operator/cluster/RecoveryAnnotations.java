@@ -28,6 +28,9 @@ record RecoveryAnnotations(
   /** The image's launcher splits the options at spaces, and expands patterns. */
   private static final Pattern DISK_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*(@\\d+)?");
 
+  /** People write 0 and 1 for no and yes, and the status never prints either. */
+  private static final Pattern RECOVERY_NUMBER = Pattern.compile("[1-9]\\d{1,17}");
+
   static RecoveryAnnotations of(KurveCluster cluster, ClusterId id, Report report) {
     return new RecoveryAnnotations(
         Owned.name(cluster),
@@ -102,7 +105,7 @@ record RecoveryAnnotations(
     return "--from-disks"
         + (lost().isEmpty() || hasInvalidName() ? "" : " --lost " + String.join(",", lost()))
         + (Boolean.parseBoolean(value(ACCEPT_LOSS)) ? " --accept-loss" : "")
-        + (value(ACCEPT_LOSS).matches("\\d{1,18}")
+        + (RECOVERY_NUMBER.matcher(value(ACCEPT_LOSS)).matches()
             ? " --accept-loss-for " + value(ACCEPT_LOSS)
             : "");
   }

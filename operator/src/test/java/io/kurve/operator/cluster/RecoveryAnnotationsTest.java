@@ -79,6 +79,10 @@ final class RecoveryAnnotationsTest {
             of(Map.of(RecoveryAnnotations.LOST, "cs-7@12", RecoveryAnnotations.ACCEPT_LOSS, "12"))
                 .mdsOptions())
         .isEqualTo("--from-disks --lost cs-7@12 --accept-loss-for 12");
+    for (String noNumber : List.of("0", "00", "1", "false")) {
+      assertThat(of(Map.of(RecoveryAnnotations.ACCEPT_LOSS, noNumber)).mdsOptions())
+          .isEqualTo("--from-disks");
+    }
     for (String invalid : List.of("a --bootstrap", "--accept-loss", "*")) {
       RecoveryAnnotations wanted = of(Map.of(RecoveryAnnotations.LOST, invalid));
       assertThat(wanted.mdsOptions()).isEqualTo("--from-disks");
