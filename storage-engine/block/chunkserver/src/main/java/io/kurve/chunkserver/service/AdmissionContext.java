@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.core.failure.FaultHandler;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -9,4 +10,9 @@ import java.util.function.LongSupplier;
  * @param io bounded: throws RejectedExecutionException when full
  */
 record AdmissionContext(
-    SpaceGate space, ServiceMetrics metrics, SlowLog slowLog, LongSupplier nanoTime, Executor io) {}
+    SpaceGate space,
+    ServiceMetrics metrics,
+    SlowLog slowLog,
+    LongSupplier nanoTime,
+    Executor io,
+    FaultHandler faults) {}

@@ -94,7 +94,8 @@ public final class Copysets {
             metrics,
             new SlowLog(limits.slowRequest(), metrics),
             pools.nanoTime(),
-            pools.io());
+            pools.io(),
+            storage.faults());
     this.digestRate = new DigestRateLimit(pools);
     this.extents = new ExtentUpkeep(this::all, storage.store(), shared.space(), limits.heapBytes());
   }

@@ -44,6 +44,7 @@ final class LeaderChanges {
   private final CopysetStateMachine machine;
   private final ReplicatedLog<CommandReply> log;
   private final LeaderProof proof;
+  private final PayloadProposals proposals;
   private final ReplicaReads reads;
   private final AdmissionContext shared;
   private final Consumer<SlowWrite> followers;
@@ -67,6 +68,7 @@ final class LeaderChanges {
     this.machine = machine;
     this.log = log;
     this.proof = proof;
+    this.proposals = new PayloadProposals(machine, log, shared.faults());
     this.reads = reads;
     this.shared = shared;
     this.followers = followers;
@@ -284,7 +286,7 @@ final class LeaderChanges {
     long now = shared.nanoTime().getAsLong();
     change.proposed(now);
     shared.metrics().took(Stage.QUEUE, now - change.arrivedNanos());
-    Proposals.propose(log, change.change(), term.number(), end -> ended(change, term, end));
+    proposals.propose(change.change(), term.number(), end -> ended(change, term, end));
   }
 
   private void ended(PendingChange change, Term term, Proposal<CommandReply> end) {

@@ -44,6 +44,7 @@ final class LeaderCopies {
 
   private final CopysetStateMachine machine;
   private final ReplicatedLog<CommandReply> log;
+  private final PayloadProposals proposals;
   private final ReplicaReads reads;
   private final AdmissionContext shared;
 
@@ -60,6 +61,7 @@ final class LeaderCopies {
       AdmissionContext shared) {
     this.machine = machine;
     this.log = log;
+    this.proposals = new PayloadProposals(machine, log, shared.faults());
     this.reads = reads;
     this.shared = shared;
   }
@@ -216,9 +218,13 @@ final class LeaderCopies {
     return read.thenCompose(copies ->
         CompletableFuture.allOf(
                 copies.stream()
-                    .map(copy -> Proposals.commit(log, copy, term.getAsLong()))
+                    .map(copy -> commit(copy, term.getAsLong()))
                     .toArray(CompletableFuture<?>[]::new))
             .thenApply(_ -> copies.size()));
+  }
+
+  private CompletableFuture<Boolean> commit(Command.Copy copy, long term) {
+    return Proposals.outcome(log.copyset(), listener -> proposals.propose(copy, term, listener));
   }
 
   private void read(Reader reader, CompletableFuture<List<Command.Copy>> read) {

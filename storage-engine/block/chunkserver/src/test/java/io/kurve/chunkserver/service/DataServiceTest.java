@@ -1,12 +1,14 @@
 package io.kurve.chunkserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.chunkserver.copyset.Command.SetGrant;
 import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.chunkserver.service.ServiceWorld.Answer;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.CopysetGeneration;
@@ -17,6 +19,9 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.log.Proposal;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.testkit.failure.HaltingFaultHandler.Halted;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -73,6 +78,50 @@ class DataServiceTest {
     follower.log.lead();
     assertThat(((DataReply.Data) follower.read(101, 3).get()).data())
         .isEqualTo(Samples.filled(1, 7));
+  }
+
+  @Test
+  void rule17ALeaderThatCannotRepeatTheWriteHaltsWithoutAnAnswer() {
+    world.log.damageNextInMemory();
+    Answer write = world.write(1, 101, 3, 7);
+    world.log.applyNext();
+
+    assertThatThrownBy(() -> world.log.rejectNext(Proposal.Reason.OVERLOAD))
+        .isInstanceOf(Halted.class);
+    assertThat(write.pending()).isTrue();
+  }
+
+  @Test
+  void rule17ALeaderWhoseRepeatMeetsAHoldHaltsWithoutAnAnswer() {
+    world.log.damageNextInMemory();
+    Answer write = world.write(1, 101, 3, 7);
+    var _ =
+        world.commands.snapshotStep(
+            ServiceWorld.SELF,
+            new Authority(Samples.grant(1, 10).term(), 1, 1),
+            Samples.COPYSET,
+            new Lineage(Samples.VOLUME, 2, List.of(1L), Optional.empty()),
+            new SnapshotStep.Cut(1));
+
+    assertThatThrownBy(world.log::applyAll).isInstanceOf(Halted.class);
+    assertThat(write.pending()).isTrue();
+  }
+
+  @Test
+  void rule17AWriteThatIsFencedBeforeItsRepeatIsNotAcknowledged() {
+    world.log.damageNextInMemory();
+    Answer write = world.write(1, 101, 3, 7);
+    SetGrant next = Samples.grant(2, 11);
+    var _ =
+        world.commands.grant(
+            ServiceWorld.SELF, new Authority(next.term(), 1, 1), Samples.COPYSET, next.grant());
+
+    world.log.applyAll();
+
+    assertThat(write.get())
+        .isInstanceOfSatisfying(
+            DataReply.Failed.class,
+            failed -> assertThat(failed.code()).isEqualTo(ErrorCode.FENCED));
   }
 
   @Test
