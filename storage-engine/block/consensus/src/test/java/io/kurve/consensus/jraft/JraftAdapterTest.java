@@ -53,6 +53,27 @@ final class JraftAdapterTest extends ThreeReplicas {
   }
 
   @Test
+  void rule17AnEntryIsReadAgainFromTheLogOrOnlyThatReplicaStops() {
+    ReplicaId leader = startAll();
+    ReplicaId unreadable = others(leader).getFirst();
+    cluster.replicas().forEach(replica -> cluster.storage(replica).rereadCommands());
+    applied("one");
+    others(leader).forEach(follower -> awaitCaughtUp(leader, follower));
+
+    wal(unreadable).failReads();
+    applied("two");
+
+    Conditions.await(
+        "the replica has failed",
+        DEADLINE,
+        () -> cluster.log(unreadable).status().role() == ReplicaStatus.Role.FAILED);
+    awaitCaughtUp(leader, others(leader).getLast());
+    assertThat(cluster.machine(leader).commands()).startsWith("one").endsWith("two");
+    assertThat(cluster.machine(unreadable).commands()).doesNotContain("two");
+    assertThat(cluster.faults(unreadable).isHalted()).isFalse();
+  }
+
+  @Test
   void whoAsksForATransferThatIsUnderWayHearsItsEnd() {
     ReplicaId leader = startAll();
     ReplicaId target = others(leader).getFirst();

@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /**
@@ -59,6 +60,7 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
     private volatile int installs;
     private final AtomicBoolean failsNextCheckpoint = new AtomicBoolean();
     private volatile boolean full;
+    private volatile boolean rereads;
     private volatile CountDownLatch installsHang = new CountDownLatch(0);
 
     public Checkpoint checkpoint() {
@@ -90,6 +92,11 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
       full = true;
     }
 
+    /** From now on each command is read again from the log, as after damage in memory. */
+    public void rereadCommands() {
+      rereads = true;
+    }
+
     public int installs() {
       return installs;
     }
@@ -104,6 +111,11 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
   @Override
   public Checkpoint restored() {
     return storage.image.checkpoint;
+  }
+
+  @Override
+  public Integer apply(LogPosition at, ByteBuffer command, Supplier<ByteBuffer> logged) {
+    return apply(at, storage.rereads ? logged.get() : command);
   }
 
   @Override
