@@ -20,8 +20,10 @@ import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
 import io.kurve.core.metadata.FileSystemSnapshots.Source;
 import io.kurve.core.metadata.FileSystemSnapshots.Taken;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
+import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
+import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
@@ -29,6 +31,7 @@ import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.object.Bucket;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
@@ -463,6 +466,34 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
     cluster.run(A_WHILE);
     cluster.create("rest", room() - 48 * MIB);
     assertThat(code(startSnapshot("r", web, "t"))).isEqualTo(ErrorCode.NO_SPACE);
+  }
+
+  @Test
+  void rule55ARollbackNeedsSpaceOnlyForTheChunksThatTheDataVolumeHolds() {
+    cluster = TestCluster.started(3, 4, new VolumePolicy(100, Duration.ZERO));
+    server = new FakeMetaserver(cluster, "m-1");
+    cluster.resizeDisks(200);
+    long id = create("home", Optional.empty()).id();
+    SharedFileSystem home = persist(() -> files().resizeFileSystem(id, 640 * MIB));
+    SnapshotUser user = new SnapshotUser(cluster);
+    Opened data = openData(home);
+    user.write(data, 0, "one");
+    cluster.await(cluster.mds.services().metadata().close(server.name, data.attachment()));
+    SnapshotId snapshot = snapshot(home, "s").id();
+    PoolAdmin admin = new PoolAdmin(cluster);
+    admin.fill(cluster.create("filler", room() - 192 * MIB));
+
+    SharedFileSystem back = persist(() -> files().rollbackFileSystem("r", snapshot));
+
+    Opened restored = openData(back);
+    SegmentMap segment = user.segment(restored, 0, false).orElseThrow();
+    assertThat(user.copyset(segment, 0).layers.read(segment.volume(), 0)).isEqualTo("one");
+    eventually(() -> room() >= 96 * MIB);
+    admin.fill(cluster.create("rest", room()));
+  }
+
+  private Opened openData(SharedFileSystem of) {
+    return cluster.open(of.dataVolume().orElseThrow().name(), server.name);
   }
 
   @Test

@@ -161,7 +161,7 @@ final class FileSystemClones {
           clone.name(),
           id,
           quotaBytes,
-          List.of(),
+          Optional.empty(),
           (fileSystem, copies) -> {
             creations.requireFree(clone.name());
             creations.requireUnused(requestId);
@@ -255,7 +255,7 @@ final class FileSystemClones {
                 checked.name(),
                 snapshot,
                 checked.quotaBytes(),
-                checked.origin().dataVolume().stream().toList(),
+                checked.origin().dataVolume(),
                 (id, copies) -> {
                   FileSystemRecord old = unmounted.get();
                   creations.requireUnused(requestId);
@@ -296,14 +296,14 @@ final class FileSystemClones {
   }
 
   /**
-   * @param released volumes that go when the copies are complete
+   * @param released the data volume that goes when the copies are complete
    * @param record gets the new file system's id and volumes, in the transaction that completes them
    */
   private CompletionStage<Void> copy(
       String name,
       SnapshotId snapshot,
       long quotaBytes,
-      List<VolumeId> released,
+      Optional<VolumeId> released,
       BiFunction<Long, List<VolumeId>, List<Change>> record) {
     List<SnapshotId> origins = cloneable(snapshot).content().blocks();
     List<BackingSnapshots.Copy> copies =

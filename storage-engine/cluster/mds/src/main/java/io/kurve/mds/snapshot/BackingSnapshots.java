@@ -6,6 +6,7 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.space.UnusedChunks;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.SnapshotRecord;
@@ -14,6 +15,7 @@ import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,9 +36,15 @@ public final class BackingSnapshots {
   private final SyncedCuts cuts;
   private final CloneBuilder builder;
   private final Volumes volumes;
+  private final UnusedChunks unusedChunks;
 
   BackingSnapshots(
-      LeaderContext context, Turns turns, SyncedCuts cuts, CloneBuilder builder, Volumes volumes) {
+      LeaderContext context,
+      Turns turns,
+      SyncedCuts cuts,
+      CloneBuilder builder,
+      Volumes volumes,
+      UnusedChunks unusedChunks) {
     this.context = context;
     this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
@@ -45,6 +53,7 @@ public final class BackingSnapshots {
     this.cuts = cuts;
     this.builder = builder;
     this.volumes = volumes;
+    this.unusedChunks = unusedChunks;
   }
 
   /**
@@ -113,24 +122,34 @@ public final class BackingSnapshots {
   /**
    * Clones several snapshots. After a failure, no clone is left.
    *
-   * @param released volumes that the caller destroys afterwards; their unmapped part counts as free
+   * @param released a volume that the last copy replaces, and that the caller destroys afterwards;
+   *     its unused chunks count as free
    * @param finish runs in the decision that completes the clones, and must give them their names
    */
   public CompletionStage<Void> copy(
       String fileSystem,
       List<Copy> copies,
-      List<VolumeId> released,
+      Optional<VolumeId> released,
       Function<List<VolumeRecord>, List<Change>> finish) {
+    CompletionStage<Optional<ReplacedVolume>> survey =
+        released
+            .map(id -> ReplacedVolume.survey(context, unusedChunks, id).thenApply(Optional::of))
+            .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+    return survey
+        .thenCompose(replaced -> prepare(fileSystem, copies, replaced))
+        .thenCompose(mapped -> context.gate().write(() -> decideFinish(fileSystem, mapped, finish)))
+        .thenAccept(_ -> {});
+  }
+
+  private CompletionStage<List<CloneRecord>> prepare(
+      String fileSystem, List<Copy> copies, Optional<ReplacedVolume> replaced) {
     List<CloneRecord> mapped = new ArrayList<>();
     CompletionStage<Void> all = CompletableFuture.allOf();
     for (Copy copy : copies) {
-      all =
-          all.thenCompose(_ -> builder.prepare(new CopyPlan(fileSystem, copy, released)))
-              .thenAccept(mapped::add);
+      CopyPlan plan = new CopyPlan(fileSystem, copy, replaced, copy.equals(copies.getLast()));
+      all = all.thenCompose(_ -> builder.prepare(plan)).thenAccept(mapped::add);
     }
-    return all.thenCompose(
-            _ -> context.gate().write(() -> decideFinish(fileSystem, mapped, finish)))
-        .thenAccept(_ -> {});
+    return all.thenApply(_ -> mapped);
   }
 
   private Decision<Boolean> decideFinish(
@@ -154,12 +173,14 @@ public final class BackingSnapshots {
   private final class CopyPlan implements CloneBuilder.Start {
     private final String fileSystem;
     private final Copy copy;
-    private final List<VolumeId> released;
+    private final Optional<ReplacedVolume> replaced;
+    private final boolean inherits;
 
-    CopyPlan(String fileSystem, Copy copy, List<VolumeId> released) {
+    CopyPlan(String fileSystem, Copy copy, Optional<ReplacedVolume> replaced, boolean inherits) {
       this.fileSystem = fileSystem;
       this.copy = copy;
-      this.released = released;
+      this.replaced = replaced;
+      this.inherits = inherits;
     }
 
     @Override
@@ -176,15 +197,9 @@ public final class BackingSnapshots {
     public VolumeRecord begin(VolumeId id, SnapshotRecord origin) {
       String pool = volumeTable.poolOf(origin);
       long sizeBytes = Math.max(copy.leastBytes(), origin.content().sizeBytes());
-      long freedBytes =
-          released.stream()
-              .flatMap(one -> volumeTable.volume(one).stream())
-              .map(volumeTable::describe)
-              .mapToLong(one -> one.sizeBytes() - one.mappedBytes())
-              .sum();
       String name = "of " + subject();
       volumeTable.requireWithinLimits(name, 1, sizeBytes);
-      volumes.space(pool).refuseTooMuch(name, sizeBytes, freedBytes);
+      volumes.space(pool).refuseTooMuch(name, sizeBytes, freedBytes());
       return VolumeRecord.unfinishedClone(
           id, origin.content(), sizeBytes, false, pool, context.now());
     }
@@ -192,6 +207,19 @@ public final class BackingSnapshots {
     @Override
     public boolean needsSpace(SegmentMap segment) {
       return true;
+    }
+
+    @Override
+    public BitSet inherited(SegmentMap segment) {
+      return replaced
+          .filter(_ -> inherits)
+          .map(old -> old.inherited(segment))
+          .orElseGet(BitSet::new);
+    }
+
+    @Override
+    public long freedBytes() {
+      return replaced.map(old -> old.freedBytes(volumes)).orElse(0L);
     }
   }
 }

@@ -11,7 +11,6 @@ import io.kurve.mds.space.UnusedChunks;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.ProvisionRecord;
-import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeRecord;
@@ -77,32 +76,28 @@ final class Rollbacks {
 
   private CompletionStage<Volume> replace(VolumeId old, String requestId, SnapshotId snapshot) {
     long attachments = attachmentTable.attachments(old).revision();
-    CompletionStage<UnusedChunks.Found> survey =
-        snapshotTable.hasSnapshots(old)
-            ? unusedChunks.survey(old)
-            : CompletableFuture.completedStage(UnusedChunks.Found.NOTHING);
-    return survey.thenCompose(found ->
-        builder
-            .build(new RollbackPlan(requestId, snapshot, found, attachments))
-            .thenApply(volume -> {
-              unusedChunks.release(old, found);
-              return volume;
-            }));
+    return ReplacedVolume.survey(context, unusedChunks, old)
+        .thenCompose(replaced ->
+            builder
+                .build(new RollbackPlan(requestId, snapshot, replaced, attachments))
+                .thenApply(volume -> {
+                  unusedChunks.release(old, replaced.found());
+                  return volume;
+                }));
   }
 
   private final class RollbackPlan implements CloneBuilder.Plan {
     private final String requestId;
     private final SnapshotId snapshot;
-    private final UnusedChunks.Found found;
+    private final ReplacedVolume replaced;
 
     /** The revision of the volume's attachments before the survey. */
     private final long attachments;
 
-    RollbackPlan(
-        String requestId, SnapshotId snapshot, UnusedChunks.Found found, long attachments) {
+    RollbackPlan(String requestId, SnapshotId snapshot, ReplacedVolume replaced, long attachments) {
       this.requestId = requestId;
       this.snapshot = snapshot;
-      this.found = found;
+      this.replaced = replaced;
       this.attachments = attachments;
     }
 
@@ -120,24 +115,14 @@ final class Rollbacks {
     @Override
     public VolumeRecord begin(VolumeId id, SnapshotRecord origin) {
       VolumeRecord old = detachedVolume(origin);
-      volumes.space(old.pool()).refuseRollback(old, keptBytes(old));
+      volumes.space(old.pool()).refuseRollback(old, replaced.keptBytes(old));
       return VolumeRecord.unfinishedClone(
           id, origin.content(), old.sizeBytes(), old.shared(), old.pool(), old.created());
     }
 
-    private long keptBytes(VolumeRecord old) {
-      return snapshotTable.hasSnapshots(old.id())
-          ? volumeTable.describe(old).mappedBytes() - found.bytes()
-          : 0;
-    }
-
     @Override
     public long freedBytes() {
-      return snapshotTable
-          .snapshot(snapshot)
-          .map(catalog::owner)
-          .map(old -> volumes.space(old.pool()).freedByRollback(old, keptBytes(old)))
-          .orElse(0L);
+      return replaced.freedBytes(volumes);
     }
 
     @Override
@@ -145,19 +130,9 @@ final class Rollbacks {
       return true;
     }
 
-    /** A replaced volume without snapshots is purged at once, and passes all reservations on. */
     @Override
     public BitSet inherited(SegmentMap segment) {
-      VolumeId old = snapshotTable.currentId(segment.volume());
-      SegmentRecord freed = volumeTable.segmentsOf(old).get(segment.index());
-      BitSet places = new BitSet();
-      if (freed != null && freed.map().copysets().equals(segment.copysets())) {
-        places.set(0, segment.copysets().size());
-      }
-      if (snapshotTable.hasSnapshots(old)) {
-        places.and(found.unused().getOrDefault(segment.index(), new BitSet()));
-      }
-      return places;
+      return replaced.inherited(segment);
     }
 
     @Override
@@ -199,7 +174,7 @@ final class Rollbacks {
                 + "`");
       }
       volumes.refuseAttached(volume);
-      if (!found.unused().isEmpty()
+      if (!replaced.found().unused().isEmpty()
           && attachmentTable.attachments(volume.id()).revision() != attachments) {
         throw new KurveException(
             ErrorCode.UNAVAILABLE,

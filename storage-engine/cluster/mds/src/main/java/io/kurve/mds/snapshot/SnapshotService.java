@@ -96,7 +96,8 @@ public final class SnapshotService implements Snapshots {
     this.flattens = new Flattens(context, catalog, calls);
     this.diffs = new Diffs(context, catalog, calls);
     this.syncedCuts = new SyncedCuts(context, catalog, cuts, services.syncs());
-    this.backing = new BackingSnapshots(context, turns, syncedCuts, builder, services.volumes());
+    this.backing =
+        new BackingSnapshots(context, turns, syncedCuts, builder, services.volumes(), unusedChunks);
   }
 
   public BackingSnapshots backing() {
