@@ -297,7 +297,7 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
             }
             Optional<BasicFileAttributes> file = attributes(pathOf(key));
             if (file.filter(BasicFileAttributes::isDirectory).isPresent()) {
-              if (!isAlias(pathOf(key))) {
+              if (!leadsBack(pathOf(key))) {
                 pending.add(key + "/");
               }
             } else if (key.compareTo(after) > 0) {
@@ -311,14 +311,21 @@ public final class FolderStore implements InspectableStore, AutoCloseable {
         });
   }
 
-  /** A link back into the store, or above it, would list objects again under other keys. */
-  private boolean isAlias(Path directory) throws IOException {
+  /**
+   * Whether a link leads to a directory through which it was reached, so that a listing would not
+   * end. Other links are followed, because a sweep deletes the blocks of manifests that it misses.
+   */
+  private boolean leadsBack(Path directory) throws IOException {
     if (!Files.isSymbolicLink(directory)) {
       return false;
     }
     Path target = directory.toRealPath();
-    Path store = root.toRealPath();
-    return target.startsWith(store) || store.startsWith(target);
+    for (Path above = directory.getParent(); above != null; above = above.getParent()) {
+      if (above.toRealPath().startsWith(target)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** One reading of a changing directory can miss both a deleted entry and its replacement. */

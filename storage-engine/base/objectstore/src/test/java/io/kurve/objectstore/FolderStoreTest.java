@@ -127,12 +127,21 @@ final class FolderStoreTest {
       foreign.add(Files.createFile(file));
     }
     foreign.add(Files.createSymbolicLink(root.resolve(place).resolve("up"), folder));
-    foreign.add(Files.createSymbolicLink(root.resolve(place).resolve("alias"), root.resolve("a")));
 
     await(store.deleteOldUploads(Instant.now().plus(Duration.ofDays(2))));
 
     assertThat(await(store.list("r/", "", 99))).containsExactly("r/a/b");
     assertThat(foreign).allMatch(Files::exists);
+  }
+
+  @Test
+  void aDirectoryThatWasMovedAndLinkedIsStillListed() throws IOException {
+    await(store.put("r/a/b/c", ByteBuffer.allocate(1)));
+    Path moved = Files.move(root.resolve("a/b"), root.resolve("disk2"));
+    Files.createSymbolicLink(root.resolve("a/b"), moved);
+    Files.createSymbolicLink(moved.resolve("back"), root.resolve("a"));
+
+    assertThat(await(store.list("r/a/", "", 99))).containsExactly("r/a/b/c");
   }
 
   @Test
