@@ -92,6 +92,14 @@ record NamespaceRestore(
 
   private void run(Searches searches, Volumes volumes) {
     Decision stored = stored();
+    Optional<KurveException> invalid =
+        new NamespacePatterns(restore.getSpec().source().namespaces()).problem("source.namespaces");
+    if (invalid.isPresent()) {
+      // No action: the stored plan would credit a new child with a deleted child's data.
+      Outcome failed = Outcome.failed(invalid.get().oneLine());
+      show(stored.mode().isStandby() ? failed.withoutFailure() : failed);
+      return;
+    }
     Decision next = decide(stored, searches, volumes);
     // Only a change is stored twice, or an action that keeps failing would alternate the message.
     if (!next.plan().equals(stored.plan()) || !next.mode().equals(stored.mode())) {
@@ -124,12 +132,6 @@ record NamespaceRestore(
   }
 
   private Decision decide(Decision stored, Searches searches, Volumes volumes) {
-    Optional<KurveException> invalid =
-        new NamespacePatterns(restore.getSpec().source().namespaces()).problem("source.namespaces");
-    if (invalid.isPresent()) {
-      Outcome failed = Outcome.failed(invalid.get().oneLine());
-      return stored.blockedBy(stored.mode().isStandby() ? failed.withoutFailure() : failed);
-    }
     return switch (stored.mode()) {
       case RestoreMode.Searching _ -> search(stored, searches);
       case RestoreMode.Restoring _ -> copy(stored, searches);

@@ -405,6 +405,21 @@ class NamespaceRestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  void aChildThatIsDeletedWhileAPatternIsInvalidLeavesNoPromotableGroup() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    findGroup(1);
+    apply("data", 1);
+    apply("wal", 1);
+
+    patch(restore(world.name), "{'spec':{'source':{'namespaces':['team.*']}}}");
+    deleteChild("wal");
+    patch(restore(world.name), "{'spec':{'source':{'namespaces':['*']}}}");
+    passes();
+
+    assertThat(condition("Promotable").message()).contains("no data of claim " + tenant + "/wal");
+  }
+
+  @Test
   void aFailedSearchStaysInTheStatusUntilOneSucceeds() {
     create(world.name, "source: {namespaces: ['*']}, standby: {}");
     findGroup(1);
