@@ -39,9 +39,11 @@ final class HeldClaims {
     UserSteps steps = new UserSteps(restore);
     Stream<ClaimName> held =
         switch (RestoreMode.of(restore)) {
-          case RestoreMode.Searching _ -> Stream.empty();
-          case RestoreMode.Following _ ->
-              followedNamespaces(restore).map(one -> new ClaimName(one, ClaimHolds.ANY_CLAIM));
+          case RestoreMode.Searching _ ->
+              Restores.isActive(restore)
+                  ? validPatterns(restore).map(HeldClaims::anyClaimIn)
+                  : Stream.empty();
+          case RestoreMode.Following _ -> followedNamespaces(restore).map(HeldClaims::anyClaimIn);
           case RestoreMode.Restoring _, RestoreMode.Promoting _ ->
               RestorePlan.of(restore, json).claims().stream()
                   .filter(claim -> isHeld(claim, steps))
@@ -63,12 +65,18 @@ final class HeldClaims {
    * that have backups.
    */
   private static Stream<String> followedNamespaces(KurveRestore standby) {
-    List<String> patterns = Objects.requireNonNull(standby.getSpec().source().namespaces());
     return Stream.concat(
-        patterns.stream()
-            .filter(pattern -> !pattern.equals("*"))
-            .filter(pattern -> new NamespacePatterns(List.of(pattern)).problem("").isEmpty()),
+        validPatterns(standby).filter(pattern -> !pattern.equals("*")),
         RestorePlan.entriesOf(standby).stream().map(KurveRestore.ClaimEntry::namespace));
+  }
+
+  private static Stream<String> validPatterns(KurveRestore restore) {
+    return Objects.requireNonNull(restore.getSpec().source().namespaces()).stream()
+        .filter(pattern -> new NamespacePatterns(List.of(pattern)).problem("").isEmpty());
+  }
+
+  private static ClaimName anyClaimIn(String namespaces) {
+    return new ClaimName(namespaces, ClaimHolds.ANY_CLAIM);
   }
 
   /** For a restore that has chosen its backups. */

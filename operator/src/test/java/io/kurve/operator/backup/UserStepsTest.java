@@ -50,6 +50,16 @@ final class UserStepsTest {
   }
 
   @Test
+  void aRestoreHoldsItsNamespacesUntilItsSearchHasEnded() {
+    KurveRestore restore = restore("a", "source: {namespaces: [shop]}");
+    restore.setStatus(null);
+    assertThat(held(restore, "shop/new", "blog/new")).containsExactly("shop/new");
+
+    restore.setStatus(json.unmarshal("phase: Failed", KurveRestore.Status.class));
+    assertThat(held(restore, "shop/new")).isEmpty();
+  }
+
+  @Test
   void aStandbyHoldsTheNamespacesThatItWouldFill() {
     String[] claims = {"shop/new", "team-a/new", "monitoring/new", "drill/new"};
 
