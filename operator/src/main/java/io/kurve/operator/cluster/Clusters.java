@@ -216,13 +216,9 @@ public final class Clusters {
         Set.of());
   }
 
-  /** Tells the CSI controller, which sees the change within about a minute. */
+  /** Tells the CSI controller which claims must get no new volume. */
   public void holdClaims(ClaimHolds holds) {
-    DriverContacts.write(
-        context,
-        DriverContacts.ADMIN_SECRET,
-        ClaimHolds.FILE,
-        Optional.of(holds.toText()).filter(_ -> !holds.holds().isEmpty()));
+    DriverContacts.holdClaims(context, holds);
   }
 
   private Owned owned(KurveCluster cluster) {

@@ -1,6 +1,13 @@
 package io.kurve.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.core.metadata.ClaimHolds;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.reconcile.OperatorContext;
 import io.kurve.operator.reconcile.Secrets;
 import io.kurve.protocol.control.ClusterContact;
@@ -19,6 +26,9 @@ final class DriverContacts {
 
   /** Has the file {@code .NAME.admin} for each cluster that dials TLS, and the held claims. */
   static final String ADMIN_SECRET = "kurve-clusters-admin";
+
+  private static final Map<String, String> CONTROLLER =
+      Map.of("app.kubernetes.io/name", "kurve", "app.kubernetes.io/component", "csi-controller");
 
   private DriverContacts() {}
 
@@ -45,6 +55,28 @@ final class DriverContacts {
   static void forget(OperatorContext context, String cluster) {
     write(context, SECRET, cluster, Optional.empty());
     write(context, ADMIN_SECRET, adminFile(cluster), Optional.empty());
+  }
+
+  /**
+   * A kubelet refreshes a pod's Secrets about once a minute, and at once when the pod changes. So a
+   * change of the holds is also noted on the controller's pods.
+   */
+  static void holdClaims(OperatorContext context, ClaimHolds holds) {
+    Optional<String> text = Optional.of(holds.toText()).filter(_ -> !holds.holds().isEmpty());
+    if (Secrets.find(context, ADMIN_SECRET)
+        .map(secret -> Secrets.texts(secret).get(ClaimHolds.FILE))
+        .equals(text)) {
+      return;
+    }
+    write(context, ADMIN_SECRET, ClaimHolds.FILE, text);
+    String patch =
+        "{\"metadata\":{\"annotations\":{\"kurve.io/held-claims\":\"%s\"}}}"
+            .formatted(Owned.digest(text.orElse("")));
+    KubernetesClient client = context.client();
+    for (Pod pod :
+        Pages.all(client.pods().inNamespace(context.namespace()).withLabels(CONTROLLER))) {
+      client.resource(pod).patch(PatchContext.of(PatchType.JSON_MERGE), patch);
+    }
   }
 
   /**

@@ -126,7 +126,7 @@ final class SecondSite
     }
   }
 
-  /** The model leaves out the minute that the CSI controller takes to see the holds. */
+  /** The model leaves out the seconds that the CSI controller takes to see the holds. */
   void publishHolds() {
     holds = ClaimHolds.parse(HeldClaims.of(List.of(restore), json).toText());
   }

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -296,6 +297,27 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     world.admin.resource(restore(world.name)).delete();
     passes();
     assertThat(isHeld("wal")).isFalse();
+  }
+
+  @Test
+  void theControllersPodChangesWithTheHoldsSoThatItsKubeletRefreshesThem() {
+    world.create(
+        "{apiVersion: v1, kind: Pod, metadata: {name: csi, namespace: %s, labels: {app.kubernetes.io/name: kurve, app.kubernetes.io/component: csi-controller}}, spec: {containers: [{name: kurve, image: kurve}]}}"
+            .formatted(world.name));
+    Supplier<String> version =
+        () ->
+            world.admin.pods().inNamespace(world.name).withName("csi").require().getMetadata().getResourceVersion();
+    String before = version.get();
+
+    create(world.name, "source: {namespaces: [%s]}".formatted(tenant));
+    String searching = version.get();
+    passes();
+    assertThat(isHeld("other")).isTrue();
+    assertThat(version.get()).isEqualTo(searching).isNotEqualTo(before);
+
+    findGroup(1);
+    assertThat(isHeld("other")).isFalse();
+    assertThat(version.get()).isNotEqualTo(searching);
   }
 
   @Test
