@@ -1,10 +1,13 @@
 package io.kurve.operator.backup;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -32,6 +35,30 @@ final class HeldClaims {
             .map(key -> key.substring(ClaimHolds.SKIP_ANNOTATION.length()))
             .sorted()
             .toList());
+  }
+
+  /** No backup has an ephemeral claim, and each new pod would need another override. */
+  static ClaimHolds exceptEphemeral(ClaimHolds holds, KubernetesClient client) {
+    List<String> patterns =
+        holds.holds().stream()
+            .filter(hold -> hold.claim().equals(ClaimHolds.ANY_CLAIM))
+            .map(ClaimHolds.Hold::namespaces)
+            .distinct()
+            .toList();
+    NamespacePatterns held = new NamespacePatterns(patterns);
+    Stream<PersistentVolumeClaim> claims =
+        patterns.stream().allMatch(pattern -> pattern.matches("[-a-z0-9]+"))
+            ? patterns.stream()
+                .flatMap(name -> Pages.stream(client.persistentVolumeClaims().inNamespace(name)))
+            : Pages.stream(client.persistentVolumeClaims().inAnyNamespace())
+                .filter(claim -> held.matches(claim.getMetadata().getNamespace()));
+    Stream<String> volumes =
+        claims
+            .filter(SelectedClaims::isEphemeral)
+            .filter(claim -> "Pending".equals(claim.getStatus().getPhase()))
+            .map(claim -> "pvc-" + claim.getMetadata().getUid());
+    return new ClaimHolds(
+        holds.holds(), Stream.concat(holds.released().stream(), volumes).sorted().toList());
   }
 
   private static Stream<ClaimHolds.Hold> holdsOf(

@@ -57,7 +57,9 @@ public final class Restores {
 
   private void holdClaims(List<KurveRestore> parents) {
     try {
-      clusters.holdClaims(HeldClaims.of(parents, client.getKubernetesSerialization()));
+      clusters.holdClaims(
+          HeldClaims.exceptEphemeral(
+              HeldClaims.of(parents, client.getKubernetesSerialization()), client));
     } catch (KubernetesClientException e) {
       LOG.warn("the CSI driver learns of the held claims in a later pass", e);
     }

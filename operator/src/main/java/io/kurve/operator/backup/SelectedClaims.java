@@ -87,7 +87,7 @@ record SelectedClaims(List<Bound> claims) {
   /**
    * Other claims can have a pod as their owner too, such as those of a StatefulSet that shrinks.
    */
-  private static boolean isEphemeral(PersistentVolumeClaim claim) {
+  static boolean isEphemeral(PersistentVolumeClaim claim) {
     return claim.getMetadata().getOwnerReferences().stream()
         .anyMatch(owner ->
             owner.getApiVersion().equals("v1")

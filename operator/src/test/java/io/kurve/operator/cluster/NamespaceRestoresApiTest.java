@@ -78,11 +78,15 @@ class NamespaceRestoresApiTest extends RestoreFixture {
 
   /** Whether the CSI controller would refuse the claim a volume. */
   private boolean isHeld(String claim) {
+    return isHeld(claim, "pvc-1");
+  }
+
+  private boolean isHeld(String claim, String volume) {
     return Secrets.find(world.context, DriverContacts.ADMIN_SECRET)
         .map(secret -> Secrets.texts(secret).get(ClaimHolds.FILE))
         .map(ClaimHolds::parse)
         .orElse(ClaimHolds.NONE)
-        .find(world.name, tenant, claim, "pvc-1")
+        .find(world.name, tenant, claim, volume)
         .isPresent();
   }
 
@@ -306,7 +310,14 @@ class NamespaceRestoresApiTest extends RestoreFixture {
             .formatted(world.name));
     Supplier<String> version =
         () ->
-            world.admin.pods().inNamespace(world.name).withName("csi").require().getMetadata().getResourceVersion();
+            world
+                .admin
+                .pods()
+                .inNamespace(world.name)
+                .withName("csi")
+                .require()
+                .getMetadata()
+                .getResourceVersion();
     String before = version.get();
 
     create(world.name, "source: {namespaces: [%s]}".formatted(tenant));
@@ -318,6 +329,25 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     findGroup(1);
     assertThat(isHeld("other")).isFalse();
     assertThat(version.get()).isNotEqualTo(searching);
+  }
+
+  @Test
+  void aStandbyHoldsNoEphemeralClaim() {
+    createForeignClaim();
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: job-tmp, namespace: %s, ownerReferences: [{apiVersion: v1, kind: Pod, name: job, uid: '1', controller: true}]}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}"
+            .formatted(tenant));
+    create(world.name, "source: {namespaces: [%s]}, standby: {}".formatted(tenant));
+
+    for (String pattern : List.of(tenant, tenant + "*")) {
+      patch(restore(world.name), "{'spec':{'source':{'namespaces':['%s']}}}".formatted(pattern));
+      passes();
+      assertThat(
+              Stream.of("job-tmp", "wal")
+                  .filter(
+                      name -> isHeld(name, "pvc-" + claim(name).require().getMetadata().getUid())))
+          .containsExactly("wal");
+    }
   }
 
   @Test
