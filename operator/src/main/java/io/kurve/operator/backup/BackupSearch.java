@@ -8,6 +8,7 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.engine.Answer;
+import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.JobManifests.Command;
 import io.kurve.operator.rollout.Formats;
 import java.time.Instant;
@@ -24,9 +25,33 @@ import java.util.stream.Stream;
 record BackupSearch(KubernetesClient client, KurveRestore restore) {
 
   /**
+   * @param volume the restore's volume, whose copy takes over the lease on the chosen backup
    * @throws KurveException if the MDS does not answer
    */
-  ObjectNode job(ClusterAccess cluster, Commands commands) {
+  ObjectNode job(ClusterAccess cluster, Commands commands, String volume) {
+    return leasing(queries(cluster, commands), cluster, volume);
+  }
+
+  /** Finds the chosen backup again, and so renews its lease. */
+  ObjectNode renewal(ClusterAccess cluster, Commands commands, String volume, FoundBackup chosen) {
+    Command find =
+        commands.find(
+            chosen.kind(),
+            sourceNamespace(restore),
+            restore.getSpec().source().onlyClaim(),
+            Optional.of(chosen.taken()));
+    ObjectNode job = leasing(cluster.jobs().query(find), cluster, volume);
+    job.withObject("/spec").put("activeDeadlineSeconds", ClaimSearch.MAX_DURATION.toSeconds());
+    return job;
+  }
+
+  /** Not an option, which a cluster's older image would refuse. */
+  private static ObjectNode leasing(ObjectNode job, ClusterAccess cluster, String volume) {
+    JobManifests.addVariable(job, "KURVE_LEASE_FOR", cluster.id() + "/" + volume);
+    return job;
+  }
+
+  private ObjectNode queries(ClusterAccess cluster, Commands commands) {
     KurveRestore.Source source = restore.getSpec().source();
     Optional<String> asOf = Optional.ofNullable(source.asOf());
     String namespace = sourceNamespace(restore);

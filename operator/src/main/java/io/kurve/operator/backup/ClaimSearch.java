@@ -34,12 +34,12 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
   private static final int MAX_RECORD_BYTES = 500 << 10;
 
   /** A search that hangs, as on a dead share, must end so that the next one can start. */
-  private static final Duration MAX_DURATION = Duration.ofMinutes(15);
+  static final Duration MAX_DURATION = Duration.ofMinutes(15);
 
   private static final Duration MAX_START_TIME = Duration.ofMinutes(1);
 
   /** How long a result stays if no newer one is wanted. Leases last six hours. */
-  private static final Duration LEASE_RENEWAL = Duration.ofMinutes(30);
+  static final Duration LEASE_RENEWAL = Duration.ofMinutes(30);
 
   private static final ObjectMapper JSON = new ObjectMapper();
 

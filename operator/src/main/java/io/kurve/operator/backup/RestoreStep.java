@@ -190,7 +190,7 @@ final class RestoreStep {
     String looking = "looking for the backup";
     Optional<Job> job = cluster.owned().named(Job.class, name);
     if (job.isEmpty()) {
-      return start(target.mark(search.job(cluster, commands()), name), looking);
+      return start(target.mark(search.job(cluster, commands(), target.volume()), name), looking);
     }
     if (!Jobs.hasSucceeded(job.get())) {
       return unfinished(job.get(), looking);
@@ -201,7 +201,25 @@ final class RestoreStep {
       return Outcome.restoring(looking);
     }
     chosen = found.get().stream().findFirst();
+    chosen
+        .filter(backup -> backup.kind() != BackupKind.RECOVERY_POINT && isOld(job.get()))
+        .ifPresent(backup -> renewLease(search, backup));
     return chosen.map(this::startCopy).orElseGet(() -> Outcome.failed(search.nothingFound()));
+  }
+
+  private boolean isOld(Job job) {
+    return Jobs.created(job).plus(ClaimSearch.LEASE_RENEWAL).isBefore(context.clock().instant());
+  }
+
+  /** Takes the slot of an update, because the copy may be waiting for one of the other slots. */
+  private void renewLease(BackupSearch search, FoundBackup backup) {
+    String name = target.volume() + "-lease";
+    Optional<Job> last = cluster.owned().named(Job.class, name);
+    if (last.isEmpty() && RestoreSlots.updateObstacle(context).isEmpty()) {
+      ObjectNode job = search.renewal(cluster, commands(), target.volume(), backup);
+      cluster.owned().apply(Job.class, RestoreSlots.markUpdate(target.mark(job, name)));
+    }
+    last.filter(this::isOld).ifPresent(cluster.owned()::delete);
   }
 
   private Outcome startCopy(FoundBackup backup) {

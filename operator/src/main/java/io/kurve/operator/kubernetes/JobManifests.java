@@ -1,5 +1,6 @@
 package io.kurve.operator.kubernetes;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kurve.operator.api.KurveSchedule;
@@ -148,8 +149,16 @@ public final class JobManifests {
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
   }
 
+  /** Also for the first of two queries. */
   public static void addVariable(ObjectNode job, String name, String value) {
-    mainContainer(job).withArray("/env").addObject().put("name", name).put("value", value);
+    List<JsonNode> containers = new ArrayList<>(List.of(mainContainer(job)));
+    for (JsonNode container : job.at("/spec/template/spec/initContainers")) {
+      if (container.path("name").asText().equals(FIRST)) {
+        containers.add(container);
+      }
+    }
+    containers.forEach(
+        one -> one.withArrayProperty("env").addObject().put("name", name).put("value", value));
   }
 
   private static ObjectNode mainContainer(ObjectNode job) {

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -222,6 +225,34 @@ class RestoresApiTest extends RestoreFixture {
     world.backupPass();
     assertThat(message(tenant, Phase.Waiting)).contains("is not for block volumes");
     assertThat(claim()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void r7AWaitingRestoreLeasesTheBackupThatItHasChosen() {
+    create(tenant, "source: {claim: data}, target: {storageClassName: missing}");
+    Job search = job("list");
+    String volume = search.getMetadata().getLabels().get("kurve.io/restore");
+    find();
+    assertThat(jobs()).hasSize(1);
+
+    world.later = Duration.ofHours(1);
+    world.backupPass();
+
+    assertThat(jobs())
+        .hasSize(2)
+        .anyMatch(job -> arguments(job).contains("--as-of=2030-01-30T02:00:00Z"))
+        .flatMap(job ->
+            Stream.concat(
+                    podOf(job).getInitContainers().stream(), podOf(job).getContainers().stream())
+                .toList())
+        .allSatisfy(container ->
+            assertThat(container.getEnv())
+                .filteredOn(variable -> variable.getName().equals("KURVE_LEASE_FOR"))
+                .singleElement()
+                .matches(variable -> variable.getValue().endsWith("/" + volume)));
+    world.backupPass();
+    assertThat(jobs()).as("the Jobs once the renewal is old too").hasSize(1);
   }
 
   @Test

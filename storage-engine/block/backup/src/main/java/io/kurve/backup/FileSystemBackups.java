@@ -50,6 +50,9 @@ public final class FileSystemBackups implements StoredBackups {
 
   static final String METADATA_FOLDER = Repository.FOLDER + "file-systems/metadata/";
 
+  /** Begins the name under which a restore holds its leases. */
+  static final String RESTORE_HOLDER = "restore ";
+
   private final Repository metadata;
   private final Repository data;
   private final DataParts parts;
@@ -114,7 +117,7 @@ public final class FileSystemBackups implements StoredBackups {
       Optional<EncryptionKey> key,
       Buckets buckets,
       Progress progress) {
-    String holder = "restore " + target.cluster().id() + "/" + destination.name();
+    String holder = RESTORE_HOLDER + target.cluster().id() + "/" + destination.name();
     try (Download download = new Download(metadata, usable(selection), key, holder, progress);
         Download part = dataOf(download, key, holder, progress)) {
       Backup backup = download.authenticated();

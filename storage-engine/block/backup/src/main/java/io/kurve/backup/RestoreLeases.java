@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The leases on the backups that a restore of namespaces has chosen, and that no command reads yet
- * (rule R7). Each of the restore's searches renews them. A failure is only a warning, because a
- * restore must also work with read-only keys.
+ * The leases on the backups that a KurveRestore has chosen, and that no command reads yet (rule
+ * R7). Each of the restore's searches renews them. A failure is only a warning, because a restore
+ * must also work with read-only keys.
  */
 public final class RestoreLeases {
   private final Repository volumes;
@@ -37,6 +37,25 @@ public final class RestoreLeases {
     }
   }
 
+  /**
+   * Leases one backup in the name of the command that is to restore it, which so ends the lease.
+   *
+   * @param destination the cluster's id, a slash, and the name of the new volume or file system
+   */
+  public static void holdUntilRestored(
+      Repository repository, ClaimBackups.Candidate chosen, String destination, Progress progress) {
+    new LeaseHolder(
+            chosen.isFileSystem() ? repository.at(FileSystemBackups.METADATA_FOLDER) : repository,
+            entryOf(chosen.backup()),
+            chosen.isFileSystem() ? FileSystemBackups.RESTORE_HOLDER + destination : destination,
+            progress)
+        .renewIfDue();
+  }
+
+  private static Catalog.Entry entryOf(Backup backup) {
+    return new Catalog.Entry(backup.id(), backup.name(), Set.of());
+  }
+
   public void hold(List<ClaimBackups.Candidate> backups) {
     backups.stream()
         .filter(one -> held.add(one.backup().id()))
@@ -53,9 +72,7 @@ public final class RestoreLeases {
         && own.getLast().id().time().plus(LeaseHolder.RENEWAL).isAfter(folder.now())) {
       kept.add(own.getLast());
     } else {
-      var _ =
-          new Leases(folder)
-              .add(holder, new Catalog.Entry(backup.id(), backup.name(), Set.of()), own);
+      var _ = new Leases(folder).add(holder, entryOf(backup), own);
     }
   }
 

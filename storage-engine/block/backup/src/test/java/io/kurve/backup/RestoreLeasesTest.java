@@ -68,6 +68,24 @@ final class RestoreLeasesTest {
   }
 
   @Test
+  void r7TheRestoreEndsTheLeaseOfItsSearch() {
+    Backup first = backUp("1");
+    Backup _ = backUp("2");
+    RestoreLeases.holdUntilRestored(
+        folder(),
+        new ClaimBackups.Candidate(first, false),
+        rig.cluster.id() + "/new",
+        rig.progress);
+    assertThat(prune()).isEmpty();
+
+    var _ =
+        new BackupRestorer(folder(), rig.cluster)
+            .restore(Selection.of(first), "new", rig.key, rig.progress);
+
+    assertThat(prune()).containsExactly("db@1");
+  }
+
+  @Test
   void aFreshLeaseIsNotWrittenAgain() {
     Backup backup = backUp("1");
     search(rig.bucket, "site", backup);

@@ -1,10 +1,15 @@
 package io.kurve.cli.command;
 
+import io.kurve.backup.Backup;
+import io.kurve.backup.ClaimBackups;
+import io.kurve.backup.FileSystemBackups;
 import io.kurve.backup.Repository;
+import io.kurve.backup.RestoreLeases;
 import io.kurve.backup.Selection;
 import io.kurve.backup.StoredBackups;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -23,13 +28,28 @@ record StoredBackupActions(BackupOutput output, Function<Repository, StoredBacku
       throws IOException {
     try (BackupStore store = options.openToRead()) {
       StoredBackups stored = in(store);
+      List<Backup> all = stored.list(name, labels);
       return output.listed(
           options.output,
-          stored.list(name, labels),
+          all,
           time,
-          stored::requireNoUnknownAfter,
+          (volume, newest) -> {
+            stored.requireNoUnknownAfter(volume, newest);
+            all.stream()
+                .filter(backup -> backup.id().equals(newest))
+                .map(backup ->
+                    new ClaimBackups.Candidate(backup, stored instanceof FileSystemBackups))
+                .forEach(chosen -> leaseForRestore(store, chosen));
+          },
           otherKindHint);
     }
+  }
+
+  private void leaseForRestore(BackupStore store, ClaimBackups.Candidate chosen) {
+    Optional.ofNullable(System.getenv("KURVE_LEASE_FOR"))
+        .ifPresent(destination ->
+            RestoreLeases.holdUntilRestored(
+                store.repository(), chosen, destination, output.progress("leasing")));
   }
 
   int verify(BackupOptions options, Selection selection, EncryptionOption key) throws IOException {
