@@ -52,7 +52,7 @@ final class ReservedClaims {
           Status.Code.FAILED_PRECONDITION,
           "claim %s gets no new volume, because KurveRestore %s may have its data"
               .formatted(claim, hold.restore()),
-          "wait for that restore; or, to start empty, run "
+          "wait for that restore, or follow its message if it has failed; or, to start empty, run "
               + ClaimHolds.skipCommand(
                   hold.restoreNamespace(), hold.restore(), request.getName(), claim));
     }

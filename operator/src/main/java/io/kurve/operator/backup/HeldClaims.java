@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.metadata.ClaimHolds;
 import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import java.util.Collection;
@@ -67,7 +68,7 @@ final class HeldClaims {
     Stream<ClaimName> held =
         switch (RestoreMode.of(restore)) {
           case RestoreMode.Searching _ ->
-              Restores.isActive(restore)
+              Restores.isActive(restore) || hasIncompleteSearch(restore)
                   ? validPatterns(restore).map(HeldClaims::anyClaimIn)
                   : Stream.empty();
           case RestoreMode.Following _ -> followedNamespaces(restore).map(HeldClaims::anyClaimIn);
@@ -84,6 +85,16 @@ final class HeldClaims {
                 Owned.name(restore),
                 claim.namespace(),
                 claim.name()));
+  }
+
+  /** Not for a restore that failed under an earlier release, whose namespaces may be in use. */
+  private static boolean hasIncompleteSearch(KurveRestore restore) {
+    return Stream.ofNullable(restore.getStatus())
+        .flatMap(status -> Stream.ofNullable(status.conditions()))
+        .flatMap(List::stream)
+        .anyMatch(condition ->
+            condition.type().equals(RestoreReport.CLAIMS_CREATED)
+                && condition.reason() == Reason.RestoreWaits);
   }
 
   /**

@@ -33,7 +33,7 @@ record RestoreReport(
     RestoreMode mode,
     RestorePlan plan,
     Optional<String> warning) {
-  private static final String CLAIMS_CREATED = "ClaimsCreated";
+  static final String CLAIMS_CREATED = "ClaimsCreated";
 
   /** A message has 1,000 characters, and its step comes last. */
   private static final int MAX_QUOTED_CHARACTERS = 300;
@@ -52,12 +52,28 @@ record RestoreReport(
           findings(
               request.flatMap(this::stepTo).map(outcome::and).orElse(outcome),
               obstacleToPromotion());
+      case RestoreMode.Searching _ when outcome.phase() == Phase.Failed && warning.isPresent() ->
+          afterIncompleteSearch(outcome);
       case RestoreMode.Searching _, RestoreMode.Restoring _, RestoreMode.Promoting _ ->
           findings(
               outcome,
               Optional.of(outcome.finding().message())
                   .filter(_ -> obstacle.isPresent() || outcome.phase() == Phase.Waiting));
     };
+  }
+
+  /** The bucket may have backups that the search has not seen, so the claims stay held (R4). */
+  private Findings afterIncompleteSearch(Outcome failure) {
+    String text =
+        "new claims of these namespaces stay Pending until you delete this restore, so first create the corrected restore under another name";
+    return new Findings(
+        Phase.Failed,
+        new TreeMap<>(
+            Map.of(
+                Condition.READY,
+                failure.and(text).finding(),
+                CLAIMS_CREATED,
+                Finding.not(Reason.RestoreWaits, text))));
   }
 
   /** For a pass that could not run. */
@@ -312,6 +328,15 @@ record RestoreReport(
                 quote(search.finding().message()),
                 new UserSteps(restore).skip(shared.name()));
     return search.phase() == Phase.Waiting ? Outcome.waiting(text) : Outcome.restoring(text);
+  }
+
+  static Outcome failedPromotion(KurveRestore restore, String cause, Optional<ClaimName> affected) {
+    return Outcome.waiting(
+        affected
+            .map(claim ->
+                "%s; if that cannot be fixed, go on without claim %s and its data: %s"
+                    .formatted(quote(cause), claim, new UserSteps(restore).skip(claim)))
+            .orElse(cause));
   }
 
   String nothingFound() {

@@ -72,6 +72,7 @@ final class SecondSite
   private final Map<String, FoundBackup> promoted = new TreeMap<>();
   private final Map<String, PromotionJob> promotions = new TreeMap<>();
   private final Map<ClaimName, String> requestedVolumes = new TreeMap<>();
+  private final Set<String> destroyed = new HashSet<>();
   private ClaimHolds holds = ClaimHolds.NONE;
   private @Nullable SearchJob search;
   private int names;
@@ -129,6 +130,14 @@ final class SecondSite
   /** The model leaves out the seconds that the CSI controller takes to see the holds. */
   void publishHolds() {
     holds = ClaimHolds.parse(HeldClaims.of(List.of(restore), json).toText());
+  }
+
+  /** Returns whether the claim had a volume that was waiting for its promotion. */
+  boolean destroyVolume(ClaimName claim) {
+    return child(claim)
+        .map(RestorePorts.Child::volume)
+        .filter(volume -> points.remove(volume) != null && destroyed.add(volume))
+        .isPresent();
   }
 
   boolean hasHolds() {
@@ -359,17 +368,14 @@ final class SecondSite
               .map(claim -> pointsOf(claim).get(time))
               .filter(Objects::nonNull)
               .toList();
-      if (backups.size() < members.size()) {
-        observer.violated("R7: one of " + members + " has no data of " + taken);
-      } else {
+      List<String> volumes =
+          members.stream().map(claim -> child(claim).orElseThrow().volume()).toList();
+      if (backups.size() == members.size()) {
         observer.promoting(backups);
+      } else if (volumes.stream().noneMatch(destroyed::contains)) {
+        observer.violated("R7: one of " + members + " has no data of " + taken);
       }
-      promotions.put(
-          group,
-          new PromotionJob(
-              time,
-              members.stream().map(claim -> child(claim).orElseThrow().volume()).toList(),
-              new Promotion.Running()));
+      promotions.put(group, new PromotionJob(time, volumes, new Promotion.Running()));
     });
   }
 
@@ -379,8 +385,11 @@ final class SecondSite
     }
     if (!job.volumes().stream()
         .allMatch(one -> points.getOrDefault(one, new TreeMap<>()).containsKey(job.taken()))) {
-      observer.violated("R7: a volume has lost its data during the promotion");
-      return new PromotionJob(job.taken(), job.volumes(), new Promotion.Failed("no such instant"));
+      if (job.volumes().stream().noneMatch(destroyed::contains)) {
+        observer.violated("R7: a volume has lost its data during the promotion");
+      }
+      return new PromotionJob(
+          job.taken(), job.volumes(), new Promotion.Failed("no instant of " + job.volumes()));
     }
     for (String volume : job.volumes()) {
       FoundBackup content = Objects.requireNonNull(points.remove(volume)).get(job.taken());
@@ -422,8 +431,9 @@ final class SecondSite
     search = new SearchJob(search.purpose(), search.needed(), result);
   }
 
-  /** The pause between two searches has passed. */
-  void repeatSearch() {
+  /** The pause between two searches, and after a failed promotion, has passed. */
+  void repeatJobs() {
+    promotions.values().removeIf(job -> job.state() instanceof Promotion.Failed);
     if (search != null && search.result() != null) {
       search = null;
     }

@@ -53,6 +53,7 @@ final class TwoSitesHistory implements SecondSite.Observer {
   private final Set<ClaimName> givenUp = new HashSet<>();
 
   private final Set<ClaimName> deletedChildren = new HashSet<>();
+  private final Set<ClaimName> destroyedVolumes = new HashSet<>();
   private final Set<ClaimName> retried = new HashSet<>();
 
   /** The backups that were unavailable when the user asked for the promotion. */
@@ -119,6 +120,9 @@ final class TwoSitesHistory implements SecondSite.Observer {
       checkAlert();
     } else if (isStandby) {
       promote(random.nextInt(3) == 0 ? Promote.Newest : Promote.Now);
+      if (random.nextInt(3) == 0) {
+        destroyVolumeDuringPromotion();
+      }
     }
     steps(random.nextInt(12));
     if (random.nextInt(4) == 0) {
@@ -127,6 +131,18 @@ final class TwoSitesHistory implements SecondSite.Observer {
     stopFaults();
     findWayOut();
     return violations;
+  }
+
+  private void destroyVolumeDuringPromotion() {
+    second.pass(() -> false);
+    if (isFollowing() || second.children.isEmpty()) {
+      return;
+    }
+    ClaimName claim = any(List.copyOf(second.children.keySet()));
+    if (second.destroyVolume(claim)) {
+      note("second site: the volume of " + claim + " is destroyed during the promotion");
+      destroyedVolumes.add(claim);
+    }
   }
 
   private void stopFaults() {
@@ -179,7 +195,7 @@ final class TwoSitesHistory implements SecondSite.Observer {
           noteStatus();
         }
         if (random.nextInt(4) > 0) {
-          second.repeatSearch();
+          second.repeatJobs();
         }
       }
     }
@@ -370,12 +386,12 @@ final class TwoSitesHistory implements SecondSite.Observer {
   }
 
   private void settle() {
-    second.repeatSearch();
+    second.repeatJobs();
     for (int pass = 0; pass < 12; pass++) {
       second.pass(() -> true);
       noteStatus();
       if (pass == 3) {
-        second.repeatSearch();
+        second.repeatJobs();
       }
     }
   }
@@ -441,7 +457,13 @@ final class TwoSitesHistory implements SecondSite.Observer {
         String[] annotation = words.group(5).split("=", 2);
         String[] name = annotation[1].split("/", 2);
         second.restore.getMetadata().getAnnotations().put(annotation[0], annotation[1]);
-        givenUp.add(new ClaimName(name[0], name[1]));
+        ClaimName claim = new ClaimName(name[0], name[1]);
+        if (message().startsWith("no instant")
+            && message().contains(command)
+            && !destroyedVolumes.contains(claim)) {
+          violated("way out: the status offers to give up the intact claim " + claim);
+        }
+        givenUp.add(claim);
       }
       default -> throw new AssertionError("the user does not know " + command);
     }
@@ -488,7 +510,11 @@ final class TwoSitesHistory implements SecondSite.Observer {
   public void startedEmpty(ClaimName claim) {
     note("  claim " + claim + " starts empty");
     // A backup that no search has found is given up by the promotion, or came after the restore.
-    boolean hasBackup = isFollowing() ? !first.backupsOf(claim).isEmpty() : listed.contains(claim);
+    boolean isUnsearched = entries().findAny().isEmpty() && message().contains("unreachable");
+    boolean hasBackup =
+        (isFollowing() || isUnsearched)
+            ? !first.backupsOf(claim).isEmpty()
+            : listed.contains(claim);
     if (hasBackup && !givenUp.contains(claim)) {
       violated("empty volume: claim " + claim + " has a backup");
     }
