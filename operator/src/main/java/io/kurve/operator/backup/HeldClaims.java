@@ -68,7 +68,7 @@ final class HeldClaims {
     Stream<ClaimName> held =
         switch (RestoreMode.of(restore)) {
           case RestoreMode.Searching _ ->
-              Restores.isActive(restore) || hasIncompleteSearch(restore)
+              Restores.isActive(restore) || hasFailedSearch(restore)
                   ? validPatterns(restore).map(HeldClaims::anyClaimIn)
                   : Stream.empty();
           case RestoreMode.Following _ -> followedNamespaces(restore).map(HeldClaims::anyClaimIn);
@@ -88,7 +88,7 @@ final class HeldClaims {
   }
 
   /** Not for a restore that failed under an earlier release, whose namespaces may be in use. */
-  private static boolean hasIncompleteSearch(KurveRestore restore) {
+  private static boolean hasFailedSearch(KurveRestore restore) {
     return Stream.ofNullable(restore.getStatus())
         .flatMap(status -> Stream.ofNullable(status.conditions()))
         .flatMap(List::stream)

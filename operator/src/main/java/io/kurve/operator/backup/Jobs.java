@@ -141,6 +141,16 @@ final class Jobs {
     return hasEnded(job) && !created(job).plus(REPEAT_INTERVAL).isAfter(now);
   }
 
+  /** Whether a Job failed so long ago that a user has had time to read its error. */
+  static boolean hasShownFailure(Job job, Instant now) {
+    Instant failed =
+        condition(job, "Failed")
+            .map(JobCondition::getLastTransitionTime)
+            .map(Instant::parse)
+            .orElse(created(job));
+    return !failed.plus(REPEAT_INTERVAL).isAfter(now);
+  }
+
   private static Optional<String> printed(List<ContainerStatus> containers) {
     return containers.stream()
         .flatMap(Jobs::ends)

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -144,8 +143,6 @@ record NamespaceRestore(
 
   private Decision search(Decision before, Searches searches) {
     return switch (searches.poll(before.mode(), before.plan().neededBackups())) {
-      case NoListing(Outcome outcome) when outcome.phase() == Phase.Failed ->
-          before.warning(Optional.of(outcome.finding().message())).blockedBy(outcome);
       case NoListing(Outcome outcome) -> before.blockedBy(outcome);
       case Listing listing ->
           (listing.claims().isEmpty()
@@ -300,9 +297,7 @@ record NamespaceRestore(
         : volumes.promotion(group.backup().group())) {
       case Promotion.Running _ -> new GroupStep.Wait();
       case Promotion.Succeeded _ -> new GroupStep.Finish();
-      case Promotion.Failed(String cause) ->
-          new GroupStep.Blocked(
-              RestoreReport.failedPromotion(restore, cause, affectedClaim(group, cause, volumes)));
+      case Promotion.Failed(String cause) -> new GroupStep.Blocked(Outcome.waiting(cause));
       case Promotion.NotStarted _ -> {
         if (!shared.isEmpty() && unchecked.isPresent()) {
           yield new GroupStep.Blocked(
@@ -316,24 +311,17 @@ record NamespaceRestore(
         if (!isWhole) {
           yield new GroupStep.Wait();
         }
-        yield blocks.isEmpty() ? new GroupStep.Finish() : new GroupStep.Start();
+        yield blocks.isEmpty()
+            ? new GroupStep.Finish()
+            : blocks.stream()
+                .map(PlannedClaim::name)
+                .filter(claim -> volumes.hasLost(claim, group.backup().time()))
+                .findFirst()
+                .<GroupStep>map(
+                    claim -> new GroupStep.Blocked(RestoreReport.lostData(restore, claim)))
+                .orElse(new GroupStep.Start());
       }
     };
-  }
-
-  /**
-   * The claim whose volume a failed promotion concerns. An error may name every volume of the
-   * group, also one that the user has given up since.
-   */
-  private Optional<ClaimName> affectedClaim(ClaimGroup group, String error, Volumes volumes) {
-    Set<String> named = RestoreTarget.volumeNamesIn(error);
-    return promoting(group, false).stream()
-        .map(PlannedClaim::name)
-        .filter(
-            claim -> resources.child(claim).map(Child::volume).filter(named::contains).isPresent())
-        .filter(
-            claim -> named.size() == 1 || !volumes.points(claim).contains(group.backup().time()))
-        .findFirst();
   }
 
   /** Only after the status has stored the decision. */

@@ -85,6 +85,12 @@ final class RestorePorts {
     /** The times of the backups that the claim's volume has a snapshot of, oldest first. */
     List<Instant> points(ClaimName claim);
 
+    /**
+     * Whether no promotion can give the claim the data of that time. The answer is reliable only
+     * while no promotion runs.
+     */
+    boolean hasLost(ClaimName claim, Instant point);
+
     void deletePoint(ClaimName claim, Instant point);
 
     Promotion promotion(String group);

@@ -38,6 +38,9 @@ record RestoreReport(
   /** A message has 1,000 characters, and its step comes last. */
   private static final int MAX_QUOTED_CHARACTERS = 300;
 
+  /** A search's error may list clusters, and is followed only by one step. */
+  private static final int MAX_SEARCH_ERROR_CHARACTERS = 800;
+
   private static final int MAX_NAMED_CLAIMS = 10;
 
   record Findings(Phase phase, Map<String, Finding> conditions) {}
@@ -52,8 +55,6 @@ record RestoreReport(
           findings(
               request.flatMap(this::stepTo).map(outcome::and).orElse(outcome),
               obstacleToPromotion());
-      case RestoreMode.Searching _ when outcome.phase() == Phase.Failed && warning.isPresent() ->
-          afterIncompleteSearch(outcome);
       case RestoreMode.Searching _, RestoreMode.Restoring _, RestoreMode.Promoting _ ->
           findings(
               outcome,
@@ -62,26 +63,15 @@ record RestoreReport(
     };
   }
 
-  /** The bucket may have backups that the search has not seen, so the claims stay held (R4). */
-  private Findings afterIncompleteSearch(Outcome failure) {
-    String text =
-        "new claims of these namespaces stay Pending until you delete this restore, so first create the corrected restore under another name";
-    return new Findings(
-        Phase.Failed,
-        new TreeMap<>(
-            Map.of(
-                Condition.READY,
-                failure.and(text).finding(),
-                CLAIMS_CREATED,
-                Finding.not(Reason.RestoreWaits, text))));
-  }
-
   /** For a pass that could not run. */
   Findings blocked(Outcome obstacle) {
     return findings(obstacle, Optional.of(obstacle.finding().message()));
   }
 
   private Findings findings(Outcome outcome, Optional<String> obstacleToPromotion) {
+    if (mode instanceof RestoreMode.Searching && outcome.phase() == Phase.Failed) {
+      return afterFailedSearch(outcome.finding().message());
+    }
     Map<String, Finding> conditions = new TreeMap<>();
     conditions.put(Condition.READY, outcome.finding());
     conditions.put(CLAIMS_CREATED, claimsCreated());
@@ -96,6 +86,18 @@ record RestoreReport(
               .orElse(Finding.good("nothing holds up a promotion")));
     }
     return new Findings(outcome.phase(), conditions);
+  }
+
+  /** There may be backups that the search has not seen, so the claims stay held (rule R4). */
+  private static Findings afterFailedSearch(String error) {
+    String step =
+        "new claims of its namespaces stay Pending until you delete this restore, so keep it until corrected restores have listed their claims";
+    Map<String, Finding> conditions = new TreeMap<>();
+    conditions.put(
+        Condition.READY,
+        Outcome.failed(quote(error, MAX_SEARCH_ERROR_CHARACTERS)).and(step).finding());
+    conditions.put(CLAIMS_CREATED, Finding.not(Reason.RestoreWaits, step));
+    return new Findings(Phase.Failed, conditions);
   }
 
   private UserSteps steps() {
@@ -119,9 +121,11 @@ record RestoreReport(
   }
 
   private static String quote(String text) {
-    return text.length() <= MAX_QUOTED_CHARACTERS
-        ? text
-        : text.substring(0, MAX_QUOTED_CHARACTERS) + "...";
+    return quote(text, MAX_QUOTED_CHARACTERS);
+  }
+
+  private static String quote(String text, int maxCharacters) {
+    return text.length() <= maxCharacters ? text : text.substring(0, maxCharacters) + "...";
   }
 
   private List<PlannedClaim> skipped() {
@@ -330,13 +334,10 @@ record RestoreReport(
     return search.phase() == Phase.Waiting ? Outcome.waiting(text) : Outcome.restoring(text);
   }
 
-  static Outcome failedPromotion(KurveRestore restore, String cause, Optional<ClaimName> affected) {
+  static Outcome lostData(KurveRestore restore, ClaimName claim) {
     return Outcome.waiting(
-        affected
-            .map(claim ->
-                "%s; if that cannot be fixed, go on without claim %s and its data: %s"
-                    .formatted(quote(cause), claim, new UserSteps(restore).skip(claim)))
-            .orElse(cause));
+        "the standby has lost its data of claim %s, whose volume or snapshot was destroyed — go on without that claim: %s"
+            .formatted(claim, new UserSteps(restore).skip(claim)));
   }
 
   String nothingFound() {

@@ -17,10 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * The claim and the volume that a restore creates.
@@ -30,8 +26,6 @@ import java.util.stream.Collectors;
  *     already and would create an empty claim in its place (rule R4)
  */
 record RestoreTarget(String volume, String namespace, String claim, boolean keepsClaim) {
-  private static final Pattern VOLUME_NAME = Pattern.compile("restore-[0-9a-f]{32}");
-
   /** A label of Jobs, and the annotation of a restore that has taken a Pending claim over. */
   static final String VOLUME = "kurve.io/restore";
 
@@ -64,11 +58,7 @@ record RestoreTarget(String volume, String namespace, String claim, boolean keep
   }
 
   static boolean isVolumeName(String name) {
-    return VOLUME_NAME.matcher(name).matches();
-  }
-
-  static Set<String> volumeNamesIn(String text) {
-    return VOLUME_NAME.matcher(text).results().map(MatchResult::group).collect(Collectors.toSet());
+    return name.matches("restore-[0-9a-f]{32}");
   }
 
   /** Whether a restore has created the claim, and has not bound it. */

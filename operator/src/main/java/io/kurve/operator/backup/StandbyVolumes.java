@@ -24,7 +24,7 @@ final class StandbyVolumes implements RestorePorts.Volumes {
   private final Jobs jobs;
   private final Instant now;
   private final Map<ClaimName, List<StandbyPoint>> points = new HashMap<>();
-  private @Nullable List<Volume> active;
+  private @Nullable List<Volume> all;
 
   StandbyVolumes(
       KurveRestore restore, ClusterAccess cluster, ChildRestores children, Jobs jobs, Instant now) {
@@ -46,20 +46,34 @@ final class StandbyVolumes implements RestorePorts.Volumes {
         _ ->
             children
                 .targetOf(claim)
-                .flatMap(target -> activeVolumes().stream().filter(target::isStandby).findFirst())
+                .flatMap(target ->
+                    allVolumes().stream()
+                        .filter(volume -> volume.state() == Volume.State.ACTIVE)
+                        .filter(target::isStandby)
+                        .findFirst())
                 .map(volume -> StandbyPoint.list(cluster.engine().snapshots(), volume.id()))
                 .orElse(List.of()));
   }
 
-  private List<Volume> activeVolumes() {
-    if (active == null) {
-      active =
+  private List<Volume> allVolumes() {
+    if (all == null) {
+      all =
           Stages.await(cluster.engine().volumes().list()).stream()
               .map(VolumeAdmin.VolumeUse::volume)
-              .filter(volume -> volume.state() == Volume.State.ACTIVE)
               .toList();
     }
-    return active;
+    return all;
+  }
+
+  /** An interrupted promotion may have renamed the volume, or have left it in the recycle bin. */
+  @Override
+  public boolean hasLost(ClaimName claim, Instant point) {
+    RestoreTarget target = children.targetOf(claim).orElseThrow();
+    return !points(claim).contains(point)
+        && allVolumes().stream()
+            .noneMatch(volume ->
+                target.isComplete(volume)
+                    || (target.isStandby(volume) && volume.state() != Volume.State.ACTIVE));
   }
 
   @Override
@@ -83,7 +97,7 @@ final class StandbyVolumes implements RestorePorts.Volumes {
       return new Promotion.Succeeded();
     }
     Promotion failed = new Promotion.Failed(jobs.failure(job));
-    if (Jobs.isSpent(job, now)) {
+    if (Jobs.hasShownFailure(job, now)) {
       cluster.owned().delete(job);
     }
     return failed;

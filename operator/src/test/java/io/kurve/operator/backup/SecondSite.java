@@ -349,6 +349,15 @@ final class SecondSite
   }
 
   @Override
+  public boolean hasLost(ClaimName claim, Instant point) {
+    boolean isLost = !pointsOf(claim).containsKey(point);
+    if (isLost && !destroyed.contains(child(claim).orElseThrow().volume())) {
+      observer.violated("R7: claim " + claim + " has no data of " + point);
+    }
+    return isLost;
+  }
+
+  @Override
   public void deletePoint(ClaimName claim, Instant point) {
     change(() -> pointsOf(claim).remove(point));
   }
@@ -363,19 +372,16 @@ final class SecondSite
   public void startPromotion(String group, String taken, List<ClaimName> members) {
     Instant time = Instant.parse(taken);
     change(() -> {
-      List<FoundBackup> backups =
+      observer.promoting(
           members.stream()
-              .map(claim -> pointsOf(claim).get(time))
-              .filter(Objects::nonNull)
-              .toList();
-      List<String> volumes =
-          members.stream().map(claim -> child(claim).orElseThrow().volume()).toList();
-      if (backups.size() == members.size()) {
-        observer.promoting(backups);
-      } else if (volumes.stream().noneMatch(destroyed::contains)) {
-        observer.violated("R7: one of " + members + " has no data of " + taken);
-      }
-      promotions.put(group, new PromotionJob(time, volumes, new Promotion.Running()));
+              .map(claim -> Objects.requireNonNull(pointsOf(claim).get(time)))
+              .toList());
+      promotions.put(
+          group,
+          new PromotionJob(
+              time,
+              members.stream().map(claim -> child(claim).orElseThrow().volume()).toList(),
+              new Promotion.Running()));
     });
   }
 
@@ -388,8 +394,7 @@ final class SecondSite
       if (job.volumes().stream().noneMatch(destroyed::contains)) {
         observer.violated("R7: a volume has lost its data during the promotion");
       }
-      return new PromotionJob(
-          job.taken(), job.volumes(), new Promotion.Failed("no instant of " + job.volumes()));
+      return new PromotionJob(job.taken(), job.volumes(), new Promotion.Failed("no such instant"));
     }
     for (String volume : job.volumes()) {
       FoundBackup content = Objects.requireNonNull(points.remove(volume)).get(job.taken());

@@ -53,7 +53,6 @@ final class TwoSitesHistory implements SecondSite.Observer {
   private final Set<ClaimName> givenUp = new HashSet<>();
 
   private final Set<ClaimName> deletedChildren = new HashSet<>();
-  private final Set<ClaimName> destroyedVolumes = new HashSet<>();
   private final Set<ClaimName> retried = new HashSet<>();
 
   /** The backups that were unavailable when the user asked for the promotion. */
@@ -141,7 +140,6 @@ final class TwoSitesHistory implements SecondSite.Observer {
     ClaimName claim = any(List.copyOf(second.children.keySet()));
     if (second.destroyVolume(claim)) {
       note("second site: the volume of " + claim + " is destroyed during the promotion");
-      destroyedVolumes.add(claim);
     }
   }
 
@@ -457,13 +455,7 @@ final class TwoSitesHistory implements SecondSite.Observer {
         String[] annotation = words.group(5).split("=", 2);
         String[] name = annotation[1].split("/", 2);
         second.restore.getMetadata().getAnnotations().put(annotation[0], annotation[1]);
-        ClaimName claim = new ClaimName(name[0], name[1]);
-        if (message().startsWith("no instant")
-            && message().contains(command)
-            && !destroyedVolumes.contains(claim)) {
-          violated("way out: the status offers to give up the intact claim " + claim);
-        }
-        givenUp.add(claim);
+        givenUp.add(new ClaimName(name[0], name[1]));
       }
       default -> throw new AssertionError("the user does not know " + command);
     }
@@ -510,7 +502,7 @@ final class TwoSitesHistory implements SecondSite.Observer {
   public void startedEmpty(ClaimName claim) {
     note("  claim " + claim + " starts empty");
     // A backup that no search has found is given up by the promotion, or came after the restore.
-    boolean isUnsearched = entries().findAny().isEmpty() && message().contains("unreachable");
+    boolean isUnsearched = entries().findAny().isEmpty();
     boolean hasBackup =
         (isFollowing() || isUnsearched)
             ? !first.backupsOf(claim).isEmpty()

@@ -56,7 +56,7 @@ final class UserStepsTest {
     assertThat(held(restore, "shop/new", "blog/new")).containsExactly("shop/new");
 
     restore.setStatus(json.unmarshal("phase: Failed", KurveRestore.Status.class));
-    assertThat(held(restore, "shop/new")).isEmpty();
+    assertThat(held(restore, "shop/new")).as("after a failure under 0.6.0").isEmpty();
   }
 
   @Test

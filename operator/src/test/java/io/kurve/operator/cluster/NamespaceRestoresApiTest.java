@@ -135,12 +135,8 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     passes();
   }
 
-  private void startNextSearch() {
-    world
-        .admin
-        .resource(job("claims"))
-        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
-        .delete();
+  private void deleteJob(String verb) {
+    world.admin.resource(job(verb)).withPropagationPolicy(DeletionPropagation.BACKGROUND).delete();
     passes();
   }
 
@@ -397,7 +393,7 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     apply("data", 1);
     find("", skipped("data"), member("wal", 2, 1));
     apply("wal", 2);
-    startNextSearch();
+    deleteJob("claims");
     deleteChild("wal");
     patch(restore(world.name), "{'spec':{'promote':'Now'}}");
     passes();
@@ -412,6 +408,49 @@ class NamespaceRestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  void r4AFailedSearchHoldsItsNamespacesUntilItsRestoreIsDeleted() {
+    create(world.name, "source: {namespaces: [%s]}".formatted(tenant));
+    fail(job("claims"), "kurve: the bucket refuses the keys");
+    passes();
+
+    assertThat(readyMessage(Phase.Failed)).contains("refuses the keys", "stay Pending");
+    assertThat(isHeld("data")).isTrue();
+    world.admin.resource(restore(world.name)).delete();
+    passes();
+    assertThat(isHeld("data")).isFalse();
+  }
+
+  @Test
+  void r9OnlyTheClaimWhoseVolumeIsDestroyedIsOfferedForGivingUp() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    findGroup(1);
+    apply("data", 1);
+    apply("wal", 1);
+    patch(restore(world.name), "{'spec':{'promote':'Now'}}");
+    passes();
+    // The interrupted promotion has renamed one volume.
+    for (String name : List.of("data", "wal")) {
+      world.engine.volumes.remove("standby-" + volumeOf(name) + "-0123");
+    }
+    addVolume(volumeOf("data"));
+    fail(job("promote"), "kurve: there is no standby");
+    passes();
+    assertThat(readyMessage(Phase.Waiting)).contains("there is no standby").doesNotContain("skip");
+
+    deleteJob("promote");
+    assertThat(readyMessage(Phase.Waiting)).contains("lost its data of claim " + tenant + "/wal");
+    skipAsTold(readyMessage(Phase.Waiting));
+
+    assertThat(arguments(job("promote")))
+        .contains(volumeOf("data"))
+        .doesNotContain(volumeOf("wal"));
+  }
+
+  private String volumeOf(String claim) {
+    return claim(claim).require().getSpec().getVolumeName();
+  }
+
+  @Test
   void r9AGroupIsPromotedOnlyOnceTheBackupOfItsSharedClaimIsFound() {
     world.create(
         "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s-shared}, provisioner: csi.kurve.io, parameters: {csi.storage.k8s.io/fstype: kurvefs}}"
@@ -420,7 +459,7 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     String[] group = {member("data", 1, 2), member("files", 1, 2)};
     find("", group);
     apply("data", 1);
-    startNextSearch();
+    deleteJob("claims");
     assertThat(podOf(job("claims")).getContainers().getFirst().getEnv())
         .contains(
             new EnvVar("KURVE_LEASE_HOLDER", restore(world.name).getMetadata().getUid(), null),
@@ -478,10 +517,10 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     apply("data", 1);
     apply("wal", 1);
 
-    startNextSearch();
+    deleteJob("claims");
     fail(job("claims"), "kurve: the bucket is down");
     passes();
-    startNextSearch();
+    deleteJob("claims");
     assertThat(readyMessage(Phase.Standby)).contains("the bucket is down");
 
     findGroup(1);
