@@ -24,6 +24,11 @@ final class QemuGuest {
   /** Slow enough for the guest to write many times while its memory is copied. */
   private static final int MIGRATION_BYTES_PER_SECOND = 16 << 20;
 
+  /** On a fast machine, the guest changes its memory faster than the limited migration copies. */
+  private static final int MAX_LIMITED_PASSES = 10;
+
+  private static final int LAST_PASS_MILLISECONDS = 30_000;
+
   /**
    * Not a multiple of 256 KiB. With such a size, QEMU 7.2's emulation misses changed pages during a
    * migration, and the guest then hangs, also with a plain file as its disk.
@@ -74,8 +79,12 @@ final class QemuGuest {
         () -> {
           JsonNode progress = execute("query-migrate", Map.of());
           assertThat(progress.get("status").asText()).as("%s", progress).isNotEqualTo("failed");
+          if (progress.at("/ram/dirty-sync-count").asInt() > MAX_LIMITED_PASSES) {
+            execute("migrate-set-parameters", Map.of("downtime-limit", LAST_PASS_MILLISECONDS));
+          }
           return progress.get("status").asText().equals("completed");
         });
+    System.out.println("the migration's memory: " + execute("query-migrate", Map.of()).get("ram"));
     qemu.process().destroy();
     awaitExit();
     return target;
