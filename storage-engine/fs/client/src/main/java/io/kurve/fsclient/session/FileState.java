@@ -1,6 +1,6 @@
 package io.kurve.fsclient.session;
 
-import static io.kurve.fsclient.session.Times.later;
+import static io.kurve.fsclient.session.Times.advance;
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
@@ -183,8 +183,8 @@ public final class FileState {
         // Only a program sets an mtime beyond the ctime, and a write replaces that one.
         boolean future = Times.isAfter(complete.getMtime(), complete.getCtime());
         complete.setMtime(
-            later(future ? complete.getCtime() : complete.getMtime(), slice.logged.time()));
-        complete.setCtime(later(complete.getCtime(), slice.logged.time()));
+            advance(future ? complete.getCtime() : complete.getMtime(), slice.logged.time()));
+        complete.setCtime(advance(complete.getCtime(), slice.logged.time()));
         slice
             .logged
             .times()

@@ -16,15 +16,19 @@ import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.mount.TestHost.Open;
 import io.kurve.fsprotocol.FallocateModes;
 import io.kurve.fsprotocol.PosixAcl;
+import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Make;
 import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.SetXattr;
+import io.kurve.fsprotocol.v1.Time;
 import io.kurve.fsprotocol.v1.XattrRef;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -180,6 +184,24 @@ final class PosixFeaturesTest {
       host.setMtime(file, future);
       host.write(file, 0, new byte[1]);
       assertThat(host.attributes("f").getMtime().getSeconds()).isLessThan(future);
+    }
+  }
+
+  @Test
+  void aPendingWriteAdvancesTheTimesOnANodeWhoseClockIsBehind() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      fs.hostClockOffset = Duration.ofMinutes(-1);
+      TestHost host = fs.mount("a");
+      Open file = host.create("f");
+      Attributes before = host.attributes("f");
+
+      host.write(file, 0, new byte[1]);
+
+      Attributes after = host.attributes("f");
+      Comparator<Time> order =
+          Comparator.comparingLong(Time::getSeconds).thenComparingInt(Time::getNanos);
+      assertThat(order.compare(after.getMtime(), before.getMtime())).as("mtime").isPositive();
+      assertThat(order.compare(after.getCtime(), before.getCtime())).as("ctime").isPositive();
     }
   }
 

@@ -52,6 +52,10 @@ final class TestFileSystem implements AutoCloseable {
 
   final FaultySlices slices = new FaultySlices();
   final TestClock clock;
+
+  /** How far the wall clocks of later mounts differ from the metaserver's. */
+  Duration hostClockOffset = Duration.ZERO;
+
   final Namespace namespace;
 
   volatile FileMetadata metaserver;

@@ -105,7 +105,7 @@ final class TestHost {
         limitBytes,
         () -> new DiskSpace(MARGIN_BYTES + spareBytes.get(), MARGIN_BYTES, 20),
         fileSystem.clock,
-        InstantSource.system(),
+        InstantSource.offset(InstantSource.system(), fileSystem.hostClockOffset),
         metrics,
         Tracer.OFF);
   }
