@@ -350,7 +350,8 @@ spec:
         type: "object"
         x-kubernetes-validations:
         - message: "a restore can't be changed, except for a standby's source, maxAge,\
-            \ encryptionKeySecret and promote: delete it, and create another"
+            \ encryptionKeySecret and promote: create another under a new name, and\
+            \ then delete this one"
           rule: "self.spec == oldSelf.spec || (has(self.spec.standby) && has(oldSelf.spec.standby)\
             \ && self.spec.cluster == oldSelf.spec.cluster && self.spec.objectStore\
             \ == oldSelf.spec.objectStore && has(self.spec.target) == has(oldSelf.spec.target)\

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
             + " && (!has(self.spec.target) || (self.spec.target == oldSelf.spec.target && self.spec.source.namespaces == oldSelf.spec.source.namespaces))"
             + " && (has(self.spec.promote) || !has(oldSelf.spec.promote)))",
     message =
-        "a restore can't be changed, except for a standby's source, maxAge, encryptionKeySecret and promote: delete it, and create another")
+        "a restore can't be changed, except for a standby's source, maxAge, encryptionKeySecret and promote: create another under a new name, and then delete this one")
 public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveRestore.Status>
     implements Namespaced {
 

@@ -341,8 +341,14 @@ record RestoreReport(
   }
 
   String nothingFound() {
-    return "object store %s has no backup of a claim in %s — check spec.source and the store's prefix"
-        .formatted(restore.getSpec().objectStore(), restore.getSpec().source().namespaces());
+    KurveRestore.Source source = restore.getSpec().source();
+    return "object store %s has no backup of a claim in %s%s check spec.source and the store's prefix"
+        .formatted(
+            restore.getSpec().objectStore(),
+            source.namespaces(),
+            source.asOf() == null
+                ? " —"
+                : " as of " + source.asOf() + " — try a later source.asOf, or");
   }
 
   String describe(ListingIntake.Refusal refusal) {

@@ -112,7 +112,7 @@ public final class EncryptionKey {
                 subject,
                 needed.get(),
                 id.map(other -> "the given key is " + other).orElse("no key is given")),
-        "name the file with the right key in --encryption-key-file");
+        "name the file with the right key in --encryption-key-file; for a KurveRestore, put that key into its encryptionKeySecret");
   }
 
   String authenticate(byte[] manifest) {

@@ -15,7 +15,7 @@ final class BindingCauses {
         "pvc/" + claim.name(),
         "PersistentVolume " + Quote.unlessName(claim.text("/spec/volumeName")) + " does not exist",
         claim.text("/status/phase").equals("Pending")
-            ? "if a KurveRestore has created the claim, wait, and see `kubectl get kurverestores --all-namespaces`; otherwise create the PersistentVolume, or create the claim again without volumeName"
+            ? "if a KurveRestore has created the claim, see `kubectl get kurverestores --all-namespaces`: the claim waits for its copy, or for a standby's promotion; otherwise create the PersistentVolume, or create the claim again without volumeName"
             : "create it with the handle that `kubectl get kurvevolumes --output wide` shows for it; `kurve volume list --deleted` shows the recycle bin");
   }
 

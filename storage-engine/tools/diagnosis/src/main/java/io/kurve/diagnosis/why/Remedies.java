@@ -41,7 +41,7 @@ final class Remedies {
           case "NotFound" ->
               "check that the volume or its source exists; `kurve volume list --deleted` shows the recycle bin; ";
           case "FailedPrecondition" ->
-              "fix any other problem that is listed; otherwise check the conditions of the KurveCluster, and that no other node uses the volume; ";
+              "fix any other problem that is listed; otherwise check the conditions of the KurveCluster and of any KurveRestore that the event names, and that no other node uses the volume; ";
           case "Unavailable", "DeadlineExceeded", "Aborted" ->
               "wait, and fix any other problem that is listed; Kubernetes tries again; ";
           case "Internal", "PermissionDenied" ->
