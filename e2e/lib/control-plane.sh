@@ -66,6 +66,7 @@ start_api_daemons() {
     --token-auth-file "$keys/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins $admission \
     --service-account-issuer https://kubernetes.default.svc --service-account-key-file "$keys/accounts.key" \
     --service-account-signing-key-file "$keys/accounts.key" --allow-privileged \
+    --audit-policy-file "$e2e/lib/audit-policy.yaml" --audit-log-path "$run/log/audit.log" --audit-log-maxsize 10000 \
     --kubelet-preferred-address-types InternalIP
   within 120 "the API server is ready" kubectl get --raw /readyz
 }
