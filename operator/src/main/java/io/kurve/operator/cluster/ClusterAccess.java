@@ -46,6 +46,15 @@ public final class ClusterAccess implements AutoCloseable {
             .anyMatch(condition -> condition.type().equals(Condition.READY) && condition.holds());
   }
 
+  /**
+   * Whether the cluster's Jobs have the hidden commands and options of ADR 225. An older image
+   * would refuse them.
+   */
+  public boolean supportsBatches() {
+    String image = reconciliation.spec().image();
+    return image == null || image.equals(reconciliation.context().image());
+  }
+
   public Engine engine() {
     return reconciliation.engine();
   }
