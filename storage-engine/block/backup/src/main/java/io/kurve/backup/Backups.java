@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,7 +25,11 @@ public final class Backups implements StoredBackups {
   /**
    * @param warnings about backups that were passed over, and garbage that is left for a later run
    */
-  public record Deletion(List<Backup> deleted, List<String> warnings) {}
+  public record Deletion(List<Backup> deleted, List<String> warnings) {
+    Deletion withWarnings(List<String> more) {
+      return new Deletion(deleted, Stream.concat(warnings.stream(), more.stream()).toList());
+    }
+  }
 
   /** What backups need besides their own objects. */
   interface Parts {
@@ -123,7 +128,7 @@ public final class Backups implements StoredBackups {
         throw newer.get();
       }
     }
-    return deleteAll(found, abandonAfter, List.of());
+    return markDeleted(found).withWarnings(collectGarbage(abandonAfter));
   }
 
   /**
@@ -134,6 +139,19 @@ public final class Backups implements StoredBackups {
   @Override
   public Deletion prune(
       Optional<String> volume, Map<String, String> labels, int keep, Duration abandonAfter) {
+    return deleteSurplus(volume, labels, keep).withWarnings(collectGarbage(abandonAfter));
+  }
+
+  /**
+   * Deletes the same backups as {@link #prune}, but makes no request about another volume. Stale
+   * uploads and the garbage of other volumes are left to {@link #collectGarbage}.
+   */
+  @Override
+  public Deletion pruneOnly(String volume, Map<String, String> labels, int keep) {
+    return deleteSurplus(Optional.of(volume), labels, keep).withWarnings(collectGarbageOf(volume));
+  }
+
+  private Deletion deleteSurplus(Optional<String> volume, Map<String, String> labels, int keep) {
     if (keep < 1 || labels.isEmpty()) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
@@ -177,10 +195,13 @@ public final class Backups implements StoredBackups {
             .collect(Collectors.toCollection(ArrayList::new));
     passedOver.addAll(wrongDates);
     List<Catalog.Described> unused = new ArrayList<>();
+    Map<String, List<Leases.Lease>> active = new TreeMap<>();
     for (Catalog.Described one : surplus) {
-      inUseWarning(one.backup()).ifPresentOrElse(passedOver::add, () -> unused.add(one));
+      inUseWarning(
+              one.backup(), active.computeIfAbsent(one.entry().name().volume(), leases::active))
+          .ifPresentOrElse(passedOver::add, () -> unused.add(one));
     }
-    return deleteAll(unused, abandonAfter, passedOver);
+    return markDeleted(unused).withWarnings(passedOver);
   }
 
   /** The backups that are followed by this many complete ones. */
@@ -199,8 +220,8 @@ public final class Backups implements StoredBackups {
     return oldestFirst.subList(0, end);
   }
 
-  private Optional<String> inUseWarning(Backup backup) {
-    return leases.active(backup.name().volume()).stream()
+  private static Optional<String> inUseWarning(Backup backup, List<Leases.Lease> active) {
+    return active.stream()
         .filter(lease -> lease.backup().equals(backup.id()))
         .map(Leases.Lease::expiry)
         .max(Comparator.naturalOrder())
@@ -213,36 +234,71 @@ public final class Backups implements StoredBackups {
     return complete.backup().description().orElseThrow().source();
   }
 
-  /** Returns why garbage is left. */
-  List<String> collectGarbage(Duration abandonAfter) {
-    return deleteAll(List.of(), abandonAfter, List.of()).warnings();
-  }
-
-  private Deletion deleteAll(
-      List<Catalog.Described> backups, Duration abandonAfter, List<String> earlierWarnings) {
+  private Deletion markDeleted(List<Catalog.Described> backups) {
     backups.stream()
         .map(one -> one.entry().name().volume())
         .distinct()
         .forEach(this::requireDeletable);
-    parts.beforeDeleting(backups.stream().map(Catalog.Described::backup).toList());
+    List<Backup> deleted = backups.stream().map(Catalog.Described::backup).toList();
+    parts.beforeDeleting(deleted);
     backups.forEach(one -> catalog.markDeleted(one.entry()));
-    abandonStartedBefore(repository.now().minus(abandonAfter));
-    List<String> warnings = new ArrayList<>(earlierWarnings);
-    for (String volume : volumesWithGarbage()) {
-      sweep(volume)
-          .ifPresent(cause ->
-              warnings.add(
-                  "garbage of volume "
-                      + volume
-                      + " is left for a later delete or prune: "
-                      + cause));
+    return new Deletion(deleted, List.of());
+  }
+
+  /**
+   * Deletes the stale uploads, the garbage and the ended leases of all volumes, one volume at a
+   * time.
+   *
+   * @param abandonAfter the age at which an incomplete backup is deleted
+   * @return why garbage is left
+   */
+  @Override
+  public List<String> collectGarbage(Duration abandonAfter) {
+    // Late PUTs can leave objects of a volume that has no backup.
+    Set<String> unlisted = VolumeObjects.volumes(repository);
+    Set<String> untidy = new TreeSet<>();
+    catalog.forEachBatch(entries -> {
+      for (Catalog.Entry entry : entries) {
+        unlisted.remove(entry.name().volume());
+        if (entry.isEnded() || entry.isUnfinished()) {
+          untidy.add(entry.name().volume());
+        }
+      }
+    });
+    untidy.addAll(unlisted);
+    List<String> warnings = new ArrayList<>();
+    for (String volume : untidy) {
+      abandonStartedBefore(volume, repository.now().minus(abandonAfter));
+      if (unlisted.contains(volume) || hasEndedBackup(volume)) {
+        sweep(volume).ifPresent(warnings::add);
+      }
     }
+    deleteLeases(leases::deleteInactive).ifPresent(warnings::add);
+    return warnings;
+  }
+
+  /** Returns why garbage is left. */
+  List<String> collectGarbageOf(String volume) {
+    List<String> warnings = new ArrayList<>();
+    if (hasEndedBackup(volume)) {
+      sweep(volume).ifPresent(warnings::add);
+    }
+    // A standby whose keys may not delete adds two objects here for each backup.
+    deleteLeases(() -> leases.deleteInactive(volume)).ifPresent(warnings::add);
+    return warnings;
+  }
+
+  private boolean hasEndedBackup(String volume) {
+    return catalog.entries(volume).stream().anyMatch(Catalog.Entry::isEnded);
+  }
+
+  private static Optional<String> deleteLeases(Runnable deletion) {
     try {
-      leases.deleteInactive();
+      deletion.run();
+      return Optional.empty();
     } catch (KurveException failure) {
-      warnings.add("ended leases are left for a later delete or prune: " + failure.text());
+      return Optional.of("ended leases are left for a later delete or prune: " + failure.text());
     }
-    return new Deletion(backups.stream().map(Catalog.Described::backup).toList(), warnings);
   }
 
   /** Keys that may write but not delete could write a tombstone, and never take it back. */
@@ -256,37 +312,32 @@ public final class Backups implements StoredBackups {
     }
   }
 
-  private void abandonStartedBefore(Instant limit) {
-    catalog
-        .describe(catalog.entries().stream().filter(Catalog.Entry::isUnfinished).toList())
-        .stream()
-        .filter(one ->
-            one.backup()
-                .description()
-                .filter(upload -> upload.started().isBefore(limit))
-                .isPresent())
-        .map(Catalog.Described::entry)
-        .collect(Collectors.groupingBy(entry -> entry.name().volume()))
-        .forEach(catalog::abandon);
+  private void abandonStartedBefore(String volume, Instant limit) {
+    catalog.abandon(
+        volume,
+        catalog
+            .describe(catalog.entries(volume).stream().filter(Catalog.Entry::isUnfinished).toList())
+            .stream()
+            .filter(one ->
+                one.backup()
+                    .description()
+                    .filter(upload -> upload.started().isBefore(limit))
+                    .isPresent())
+            .map(Catalog.Described::entry)
+            .toList());
   }
 
-  /**
-   * Those with an ended backup, and those with objects but no backup, which late PUTs can leave.
-   */
-  private Set<String> volumesWithGarbage() {
-    Set<String> volumes = VolumeObjects.volumes(repository);
-    List<Catalog.Entry> entries = catalog.entries();
-    entries.forEach(entry -> volumes.remove(entry.name().volume()));
-    entries.stream()
-        .filter(Catalog.Entry::isEnded)
-        .forEach(entry -> volumes.add(entry.name().volume()));
-    return volumes;
+  /** Returns a warning if garbage is left. */
+  private Optional<String> sweep(String volume) {
+    return sweepWithRetries(volume)
+        .map(cause ->
+            "garbage of volume " + volume + " is left for a later delete or prune: " + cause);
   }
 
   /**
    * Returns why garbage is left. An object may be missing only because another sweep was faster.
    */
-  private Optional<String> sweep(String volume) {
+  private Optional<String> sweepWithRetries(String volume) {
     for (int attempt = 1; ; attempt++) {
       try {
         return new Sweep(repository, volume).run();

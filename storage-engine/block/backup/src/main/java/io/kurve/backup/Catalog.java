@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -9,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -70,16 +72,36 @@ final class Catalog {
 
   /** By id. */
   List<Entry> entries() {
-    return under(folder);
+    return parse(repository.list(folder));
   }
 
   List<Entry> entries(String volume) {
-    return under(folder + volume + "/");
+    return parse(repository.list(folder + volume + "/"));
   }
 
-  private List<Entry> under(String prefix) {
+  /**
+   * Lists the whole catalog in bounded memory. A batch has all entries of the volumes that end in
+   * one page of the listing.
+   */
+  void forEachBatch(Consumer<List<Entry>> action) {
+    List<String> keys = new ArrayList<>();
+    for (List<String> page = repository.list(folder, "", Repository.PAGE_KEYS);
+        !page.isEmpty();
+        page = repository.list(folder, page.getLast(), Repository.PAGE_KEYS)) {
+      keys.addAll(page);
+      String last = page.getLast();
+      int slash = last.indexOf('/', folder.length());
+      String lastVolume = slash < 0 ? last : last.substring(0, slash + 1);
+      List<String> finished = keys.stream().filter(key -> !key.startsWith(lastVolume)).toList();
+      keys.removeIf(key -> !key.startsWith(lastVolume));
+      action.accept(parse(finished));
+    }
+    action.accept(parse(keys));
+  }
+
+  private List<Entry> parse(List<String> keys) {
     SortedMap<String, Entry> entries = new TreeMap<>();
-    for (String key : repository.list(prefix)) {
+    for (String key : keys) {
       Matcher parts = KEY.matcher(key.substring(folder.length()));
       if (parts.matches()) {
         BackupId id = new BackupId(parts.group("id"));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -116,8 +117,9 @@ final class DataParts implements Backups.Parts {
 
   /** Deletes the data that commands have stored before this time without adding the metadata. */
   void deleteOrphans(Instant limit) {
-    for (String name :
-        data.entries().stream().map(one -> one.name().volume()).distinct().toList()) {
+    Set<String> names = new TreeSet<>();
+    data.forEachBatch(entries -> entries.forEach(entry -> names.add(entry.name().volume())));
+    for (String name : names) {
       List<Backup> backups = live(name).toList();
       if (mayHideFolders && backups.isEmpty()) {
         continue; // rule R13

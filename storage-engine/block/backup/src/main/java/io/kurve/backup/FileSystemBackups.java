@@ -243,20 +243,36 @@ public final class FileSystemBackups implements StoredBackups {
             ? new Backups.Deletion(List.of(), List.of())
             : backups.delete(selection, abandonAfter);
     catalog.abandon(selection.name().volume(), interrupted);
-    return collectData(deletion, abandonAfter);
+    return shown(deletion).withWarnings(collectData(abandonAfter));
   }
 
   @Override
   public Backups.Deletion prune(
       Optional<String> fileSystem, Map<String, String> labels, int keep, Duration abandonAfter) {
-    return collectData(backups.prune(fileSystem, labels, keep, abandonAfter), abandonAfter);
+    return shown(backups.prune(fileSystem, labels, keep, abandonAfter))
+        .withWarnings(collectData(abandonAfter));
   }
 
-  private Backups.Deletion collectData(Backups.Deletion deletion, Duration abandonAfter) {
+  @Override
+  public Backups.Deletion pruneOnly(String fileSystem, Map<String, String> labels, int keep) {
+    return shown(backups.pruneOnly(fileSystem, labels, keep))
+        .withWarnings(new Backups(data).collectGarbageOf(fileSystem));
+  }
+
+  @Override
+  public List<String> collectGarbage(Duration abandonAfter) {
+    List<String> warnings = new ArrayList<>(backups.collectGarbage(abandonAfter));
+    warnings.addAll(collectData(abandonAfter));
+    return warnings;
+  }
+
+  private List<String> collectData(Duration abandonAfter) {
     parts.deleteOrphans(data.now().minus(abandonAfter));
-    List<String> warnings = new ArrayList<>(deletion.warnings());
-    warnings.addAll(new Backups(data).collectGarbage(abandonAfter));
-    return new Backups.Deletion(shown(deletion.deleted()), warnings);
+    return new Backups(data).collectGarbage(abandonAfter);
+  }
+
+  private static Backups.Deletion shown(Backups.Deletion deletion) {
+    return new Backups.Deletion(shown(deletion.deleted()), deletion.warnings());
   }
 
   private static Backup shown(Backup backup, Backup part) {

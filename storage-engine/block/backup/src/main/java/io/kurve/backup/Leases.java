@@ -82,10 +82,17 @@ final class Leases {
     return open(listed).stream().filter(lease -> lease.expiry().isAfter(repository.now())).toList();
   }
 
-  /** In the order of the listing, so that a lease goes before the mark of its end. */
   void deleteInactive() {
-    List<Lease> listed = under(folder);
-    List<Lease> active = active(listed);
+    deleteInactive(under(folder));
+  }
+
+  void deleteInactive(String volume) {
+    deleteInactive(under(folder + volume + "/"));
+  }
+
+  /** In the order of the listing, so that a lease goes before the mark of its end. */
+  private void deleteInactive(List<Lease> listed) {
+    Set<Lease> active = Set.copyOf(active(listed));
     listed.stream()
         .filter(lease -> !active.contains(lease))
         .forEach(lease -> repository.delete(lease.key()));

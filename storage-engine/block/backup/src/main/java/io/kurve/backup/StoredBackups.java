@@ -17,4 +17,8 @@ public sealed interface StoredBackups permits Backups, FileSystemBackups {
 
   Backups.Deletion prune(
       Optional<String> name, Map<String, String> labels, int keep, Duration abandonAfter);
+
+  Backups.Deletion pruneOnly(String name, Map<String, String> labels, int keep);
+
+  List<String> collectGarbage(Duration abandonAfter);
 }

@@ -334,6 +334,40 @@ final class FileSystemBackupsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thePruneOfOneFileSystemListsOnlyItsOwnFolders(boolean onVolumes) {
+    useVolumes(onVolumes);
+    for (String name : List.of("a", "b", "c")) {
+      snapshot(name, 5000);
+      create(rig.bucket, name);
+    }
+    FaultyBucket view = rig.view();
+
+    assertThat(backups(view).pruneOnly("fs", DAILY, 1).deleted()).hasSize(2);
+
+    assertThat(view.requests("LIST .*"))
+        .hasSizeLessThanOrEqualTo(50)
+        .allMatch(request -> request.endsWith("/fs/"));
+    assertThat(rig.keys(".*/catalog/.*")).hasSize(4).allMatch(key -> key.contains(".c."));
+    assertRestores("c");
+  }
+
+  @Test
+  void aCollectionDeletesTheDataOfAnInterruptedBackupAfterAWeek() {
+    snapshot("a", 5000);
+    FaultyBucket dying = rig.view().at("PUT .*/metadata/.*manifest", FaultyBucket::kill);
+    assertThat(Rig.isKilled(() -> create(dying, "a"))).isTrue();
+    List<String> stored = rig.keys("p/kurve-backups/.*");
+
+    assertThat(backups(rig.bucket).collectGarbage(Rig.WEEK)).isEmpty();
+    assertThat(rig.keys("p/kurve-backups/.*")).isNotEmpty().isEqualTo(stored);
+
+    rig.now = rig.now.plus(Rig.WEEK).plusSeconds(1);
+    assertThat(backups(rig.bucket).collectGarbage(Rig.WEEK)).isEmpty();
+    assertThat(rig.keys("p/kurve-backups/.*")).isEmpty();
+  }
+
   @Test
   void aResumedBackupTakesNoPacksThatWereLaidOutForAnotherParent() {
     snapshot("a", 4096, 4096);

@@ -183,6 +183,8 @@ final class InterleavingTest {
     List<Process> backups = List.of(create.apply("c"), create.apply("c"), create.apply("d"));
     List<Process> running = new ArrayList<>(backups);
     running.addAll(List.of(delete.apply("a"), delete.apply("b")));
+    running.add(
+        new Process(store, view -> new Backups(rig.repository(view)).collectGarbage(abandonAfter)));
     while (!running.isEmpty()) {
       Process next = running.get(random.nextInt(running.size()));
       next.doomed = random.nextInt(40) == 0;
