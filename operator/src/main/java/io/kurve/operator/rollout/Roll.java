@@ -25,17 +25,22 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Replaces pods whose template has changed: etcd, MDS, chunkservers, one at a time. The next one
- * goes when the last is ready again, so a bad image stops at its first pod; a chunkserver goes only
- * with the MDS's permit (rule 35), and by an eviction, which a drain's budget counts.
+ * Replaces pods whose template has changed: etcd and the MDS pod by pod, then the chunkservers node
+ * by node. A step begins when the pods of the last step are ready again. The first chunkserver is
+ * replaced alone, so a bad image stops at one pod of each role. Chunkservers stop only with the
+ * MDS's permit, which keeps every copyset's majority (rule 35).
  *
- * <p>That budget counts pods, and lets one go. Of a node with several, a drain evicts the first;
- * the others are deleted here, with the permit for their failure domain.
+ * <p>The disruption budget counts pods, and lets one go. A roll or a drain therefore evicts one
+ * chunkserver of a node, which closes the budget to all others. The node's other chunkservers are
+ * deleted here, with the permit for their failure domain.
  */
 public final class Roll {
 
@@ -83,13 +88,53 @@ public final class Roll {
     if (!awaited.isEmpty()) {
       return Finding.not(Reason.Rolling, left + awaited.getFirst());
     }
-    // One that is not ready before any that is; those of one failure domain together.
+    // One that is not ready before any that is; those of one failure domain and node together.
     Pod next =
-        Collections.min(outdated, Comparator.comparing(Pods::isReady).thenComparing(Roll::domain));
-    return refusal(next)
-        .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " is waiting: " + why))
-        .orElseGet(
-            () -> Finding.not(Reason.Rolling, left + Owned.name(next) + " is being replaced now"));
+        Collections.min(
+            outdated,
+            Comparator.comparing(Pods::isReady)
+                .thenComparing(Roll::domain)
+                .thenComparing(Roll::host));
+    List<Pod> others = replacedTogetherWith(next, outdated);
+    Optional<String> refusal = refusal(next);
+    if (refusal.isPresent()) {
+      return Finding.not(
+          Reason.RollWaits, left + Owned.name(next) + " is waiting: " + refusal.get());
+    }
+    for (Pod other : others) {
+      // A pod that has just changed stays outdated, and a later step replaces it.
+      var _ = deleteAsSeen(reconciliation, other);
+    }
+    return Finding.not(
+        Reason.Rolling,
+        left
+            + (others.isEmpty()
+                ? Owned.name(next) + " is being replaced now"
+                : "the chunkservers on node " + host(next) + " are being replaced now"));
+  }
+
+  /**
+   * The other outdated chunkservers on the node of the next pod. There are none until a chunkserver
+   * has become ready with the new template. There are also none while any chunkserver is not ready,
+   * because such a pod is deleted without asking the budget.
+   */
+  private List<Pod> replacedTogetherWith(Pod next, List<Pod> outdated) {
+    List<Pod> chunkservers = reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER);
+    Set<String> outdatedNames = outdated.stream().map(Owned::name).collect(Collectors.toSet());
+    if (domain(next).isEmpty()
+        || !chunkservers.stream().allMatch(Pods::isReady)
+        || chunkservers.stream().map(Owned::name).allMatch(outdatedNames::contains)) {
+      return List.of();
+    }
+    return outdated.stream()
+        .filter(pod -> !Owned.name(pod).equals(Owned.name(next)))
+        .filter(pod -> domain(pod).equals(domain(next)) && host(pod).equals(host(next)))
+        .toList();
+  }
+
+  /** The node that runs the pod. A chunkserver on a claim is not pinned to one. */
+  private static String host(Pod pod) {
+    return Objects.requireNonNullElse(pod.getSpec().getNodeName(), "");
   }
 
   /**

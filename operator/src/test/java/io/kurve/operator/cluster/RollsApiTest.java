@@ -17,6 +17,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -24,6 +25,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pods are replaced and nodes drained, one stop at a time. */
 class RollsApiTest extends WorldFixture {
@@ -54,6 +57,76 @@ class RollsApiTest extends WorldFixture {
                 .map(world::node)
                 .flatMap(node -> Stream.of("permit " + node, "end " + node))
                 .toList());
+  }
+
+  @ParameterizedTest
+  @Tag("long")
+  @ValueSource(strings = {"", "failureDomainLabel: world,"})
+  void rule35AfterTheFirstChunkserverARollTakesOneNodeAtATime(String spec) {
+    plugDisks(1, 1, 2);
+    world.apply(spec);
+    world.settle();
+    world.change("{'image':'kurve:2'}");
+
+    List<List<String>> steps = new ArrayList<>();
+    for (int i = 0; i < 40 && !world.reconciliation(); i++) {
+      List<String> stopped = nodesOfStoppedChunkservers();
+      if (!stopped.isEmpty()) {
+        steps.add(stopped);
+      }
+      world.kubernetesActs();
+    }
+
+    assertThat(steps)
+        .containsExactly(
+            List.of(world.node(1)),
+            List.of(world.node(1), world.node(1)),
+            List.of(world.node(2), world.node(2)),
+            List.of(world.node(3)));
+  }
+
+  @Test
+  @Tag("long")
+  void rule35ARollThatLosesTheEvictionToADrainDeletesNoChunkserver() {
+    plugDisks(2);
+    ready();
+    world.change("{'chunkservers':{'nonRoot':true}}");
+    world.passes(2);
+    assertThat(world.engine.orders).containsExactly("permit " + world.node(1));
+    world.kubernetesActs();
+    world.engine.beforePermit =
+        () ->
+            assertThat(world.admin.pods().resource(chunkserversOn(3).getFirst()).evict()).isTrue();
+
+    world.reconciliation();
+
+    assertThat(nodesOfStoppedChunkservers()).containsExactly(world.node(3));
+  }
+
+  @Test
+  @Tag("long")
+  void anImageThatBreaksOnlyChunkserversStopsAtOneOfThem() {
+    plugDisks(1, 1);
+    ready();
+    world.broken = pod -> pod.contains("chunkserver");
+    world.change("{'image':'kurve:bad'}");
+    world.passes(20);
+
+    assertThat(world.pods(PodRole.CHUNKSERVER)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
+  }
+
+  private void plugDisks(int... nodes) {
+    for (int i = 0; i < nodes.length; i++) {
+      world.plug(
+          nodes[i], FakeEngine.disk(world.serial(4 + i), Optional.empty(), Optional.empty()));
+    }
+  }
+
+  private List<String> nodesOfStoppedChunkservers() {
+    return world.pods(PodRole.CHUNKSERVER).stream()
+        .filter(Pod::isMarkedForDeletion)
+        .map(pod -> pod.getSpec().getNodeName())
+        .toList();
   }
 
   private List<Pod> chunkserversOn(int node) {
