@@ -100,6 +100,9 @@ spec:
             - /csi-{{ $name }}
             - --csi-address=/csi/csi.sock
             - --timeout=60s
+            # At the default of five requests a second, a dead node's 50 volumes would take 40 s longer to move.
+            - --kube-api-qps=50
+            - --kube-api-burst=100
             - {{ $argument }}
             {{- if eq $name "provisioner" }}
             # The driver needs the claim's name to know whether a recovered volume is reserved for the claim.
