@@ -156,6 +156,8 @@ monitoring:
     create: true
     # The time between scrapes.
     interval: 30s
+    # Rules that drop or change series after a scrape, as in a PodMonitor. See docs/operate/large-clusters.md.
+    metricRelabelings: []
   # A PrometheusRule with Kurve's alerts.
   rules:
     # Creates the PrometheusRule.

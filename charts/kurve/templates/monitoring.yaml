@@ -14,6 +14,9 @@ spec:
     - port: metrics
       interval: {{ dig "podMonitor" "interval" $scrape.scrape_interval $values }}
       relabelings: {{ toJson $scrape.relabel_configs | replace "source_labels" "sourceLabels" | replace "target_label" "targetLabel" }}
+      {{- with dig "podMonitor" "metricRelabelings" list $values }}
+      metricRelabelings: {{ toJson . }}
+      {{- end }}
 {{- end }}
 
 {{- if and (dig "rules" "create" true $values) (include "kurve.hasPrometheusKind" (list . "PrometheusRule")) }}

@@ -49,7 +49,10 @@ class MonitoringHelmTest {
 
   @Test
   void theObjectsHoldThePlainFilesAndTheLabels() throws Exception {
-    List<JsonNode> objects = render("monitoring.labels.release=stack" + CRDS);
+    List<JsonNode> objects =
+        render(
+            "monitoring.labels.release=stack,monitoring.podMonitor.metricRelabelings[0].action=drop"
+                + CRDS);
 
     JsonNode rules = find(objects, "PrometheusRule", "kurve");
     JsonNode monitor = find(objects, "PodMonitor", "kurve");
@@ -57,6 +60,8 @@ class MonitoringHelmTest {
     assertThat(rules.get("spec"))
         .isEqualTo(new KubernetesSerialization().unmarshal(file("rules.yaml"), JsonNode.class));
     assertThat(monitor.findValuesAsText("targetLabel")).contains("kurve_cluster", "kurve_role");
+    assertThat(monitor.at("/spec/podMetricsEndpoints/0/metricRelabelings/0/action").asText())
+        .isEqualTo("drop");
     assertThat(monitor.toString()).doesNotContain("source_labels");
     assertThat(dashboard.at("/data/kurve.json").asText()).isEqualTo(file("dashboard.json"));
     assertThat(dashboard.at("/metadata/labels/grafana_dashboard").textValue()).isEqualTo("1");
