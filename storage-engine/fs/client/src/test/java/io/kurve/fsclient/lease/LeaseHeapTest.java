@@ -12,12 +12,11 @@ import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.records.v1.EntryRecord;
 import io.kurve.metaserver.store.MemoryStore;
-import java.lang.management.ManagementFactory;
+import io.kurve.testkit.LiveHeap;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,16 +43,16 @@ final class LeaseHeapTest {
     mounts.forEach(mount -> mount.maxLeases = MAX_LEASES_OF_A_MOUNT);
     rig.loop.advance(Duration.ofSeconds(5));
     readNewFolder(mounts, 1);
-    long empty = liveHeap();
+    long empty = LiveHeap.bytes();
 
     for (int read = 0; read < files; read += FILES_IN_A_FOLDER) {
       readNewFolder(mounts, FILES_IN_A_FOLDER);
     }
-    long bothSides = liveHeap() - empty;
+    long bothSides = LiveHeap.bytes() - empty;
     // The metaserver forgets the leases of mounts that are cut off. Their caches stay full.
     mounts.forEach(mount -> mount.connected = new CompletableFuture<>());
     rig.loop.advance(Duration.ofSeconds(10));
-    long inMounts = liveHeap() - empty;
+    long inMounts = LiveHeap.bytes() - empty;
     long inMetaserver = bothSides - inMounts;
     Reference.reachabilityFence(rig);
 
@@ -112,11 +111,5 @@ final class LeaseHeapTest {
               .build());
     }
     return folder.id();
-  }
-
-  /** The serial collector compacts completely only at every fourth run. */
-  private static long liveHeap() {
-    IntStream.range(0, 4).forEach(_ -> ManagementFactory.getMemoryMXBean().gc());
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 }
