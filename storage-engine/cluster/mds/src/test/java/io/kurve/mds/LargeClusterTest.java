@@ -9,13 +9,14 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.backup.CopyExport;
 import io.kurve.mds.backup.MetadataCopy;
+import io.kurve.mds.cluster.ClusterLimits;
 import io.kurve.mds.leadership.TurnLimit;
 import io.kurve.protocol.control.MdsServices;
+import io.kurve.testkit.LiveHeap;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,14 +48,47 @@ class LargeClusterTest {
     serve(300, 10_000, 105);
   }
 
+  @Test
+  @Tag("long")
+  void aThousandBusyDisksCostFewTransactions() {
+    int seconds = 20;
+    SyntheticCluster cluster =
+        new SyntheticCluster(ClusterLimits.MAX_DISKS, 30, ClusterLimits.MAX_VOLUMES, 16);
+    long heapBefore = LiveHeap.bytes();
+    cluster.mds.start();
+    cluster.await(cluster.mds.inPlace());
+    cluster.run(1);
+    cluster.runBusy(5);
+    measured(cluster, "the load and five busy seconds");
+
+    long mostCommits = 0;
+    long commitsBefore = cluster.store.commits();
+    for (int second = 0; second < seconds; second++) {
+      long before = cluster.store.commits();
+      cluster.runBusy(1);
+      mostCommits = Math.max(mostCommits, cluster.store.commits() - before);
+    }
+    double commitsPerSecond = (double) (cluster.store.commits() - commitsBefore) / seconds;
+    measured(cluster, seconds + " busy seconds");
+    cluster.store.compact(cluster.store.revision());
+    long heap = LiveHeap.bytes() - heapBefore;
+    System.out.printf(
+        "%.1f transactions a second, %d in the busiest second; %d MiB of heap%n",
+        commitsPerSecond, mostCommits, heap / MIB);
+
+    assertThat(mostCommits).as("the transactions of one second").isLessThanOrEqualTo(25);
+    assertThat(heap).isLessThanOrEqualTo(512 * MIB);
+    assertThat(cluster.durableLag()).as("seconds without a durable record").isLessThanOrEqualTo(5);
+  }
+
   private static void serve(int disks, int volumes, int segmentsPerVolume) {
     SyntheticCluster cluster = new SyntheticCluster(disks, volumes, segmentsPerVolume);
     MdsServices services = cluster.mds.services();
-    long heapBefore = heap();
+    long heapBefore = LiveHeap.bytes();
     cluster.mds.start();
     cluster.await(cluster.mds.inPlace());
     measured(cluster, "the load");
-    long heap = heap() - heapBefore;
+    long heap = LiveHeap.bytes() - heapBefore;
     System.out.printf(
         "%d GiB mapped take %d MiB of heap%n", volumes * segmentsPerVolume, heap / MIB);
     assertThat(heap)
@@ -193,12 +227,12 @@ class LargeClusterTest {
   }
 
   private static int export(SyntheticCluster cluster, Path file) throws IOException {
-    long heapBefore = heap();
+    long heapBefore = LiveHeap.bytes();
     MetadataCopy copy =
         cluster.await(
             CopyExport.read(
                 cluster.store.connect(), Tables.codec(), cluster.loop, TestCluster.BIRTH));
-    assertThat(heap() - heapBefore)
+    assertThat(LiveHeap.bytes() - heapBefore)
         .as("the copy shares the store's values")
         .isLessThan(copy.records().size() * 100L + 4 * MIB);
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
@@ -216,11 +250,5 @@ class LargeClusterTest {
         .as(what)
         .isLessThan(WORK_OF_A_PAGE + (long) cluster.copysets * WORK_PER_COPYSET);
     return turns;
-  }
-
-  private static long heap() {
-    // The serial collector removes all garbage only in every fourth full collection.
-    IntStream.range(0, 4).forEach(_ -> ManagementFactory.getMemoryMXBean().gc());
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 }

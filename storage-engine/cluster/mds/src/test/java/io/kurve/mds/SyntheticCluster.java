@@ -48,6 +48,7 @@ import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetCounts;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.DurableRecord;
 import io.kurve.mds.volume.AttachmentsRecord;
@@ -80,8 +81,8 @@ import java.util.stream.Stream;
 
 /**
  * An MDS in virtual time on records that were written straight into its store. Every disk is a
- * server of its own and has 100 replicas. Every volume is fully mapped and attached, and each chunk
- * of a segment is in another copyset. Commands to chunkservers succeed at once.
+ * server of its own. Every volume is fully mapped and attached, and each chunk of a segment is in
+ * another copyset. Commands to chunkservers succeed at once.
  */
 final class SyntheticCluster {
   private static final int SLOTS_OF_16_TB = 951_000;
@@ -98,19 +99,25 @@ final class SyntheticCluster {
   final Mds mds;
 
   private final HaltingFaultHandler faults = new HaltingFaultHandler();
-  private final List<List<CopysetReport>> reports = new ArrayList<>();
+  private final List<List<CopysetRecord>> copysetsOfDisk = new ArrayList<>();
   private final List<Transaction.Write> batch = new ArrayList<>();
   private final int disks;
   private final int volumes;
   private final int segmentsPerVolume;
   private final BitSet[] fenced;
+  private long durableIndex = 1;
+  private long seenRevision;
 
   SyntheticCluster(int disks, int volumes, int segmentsPerVolume) {
+    this(disks, CopysetCounts.USUAL_PER_DISK, volumes, segmentsPerVolume);
+  }
+
+  SyntheticCluster(int disks, int replicasPerDisk, int volumes, int segmentsPerVolume) {
     this.disks = disks;
     this.volumes = volumes;
     this.segmentsPerVolume = segmentsPerVolume;
     this.fenced = Stream.generate(BitSet::new).limit(volumes).toArray(BitSet[]::new);
-    this.copysets = disks * 100 / 3;
+    this.copysets = disks * replicasPerDisk / 3;
     await(
         ClusterBootstrap.bootstrap(
             store.connect(),
@@ -159,7 +166,7 @@ final class SyntheticCluster {
   }
 
   private void putTopology() {
-    IntStream.range(0, disks).forEach(_ -> reports.add(new ArrayList<>()));
+    IntStream.range(0, disks).forEach(_ -> copysetsOfDisk.add(new ArrayList<>()));
     for (int number = 0; number < copysets; number++) {
       int step = 1 + number / disks % (disks / 2 - 1);
       putCopyset(number, number % disks, (number + step) % disks, (number + 2 * step) % disks);
@@ -178,7 +185,7 @@ final class SyntheticCluster {
               Optional.empty(),
               DiskLabels.DEFAULT));
       NavigableMap<CopysetKey, Long> durable = new TreeMap<>();
-      reports.get(disk).forEach(report -> durable.put(report.copyset(), 1L));
+      copysetsOfDisk.get(disk).forEach(copyset -> durable.put(copyset.copyset(), durableIndex));
       put(new DurableRecord(replica(disk).chunkserver(), start().generation(), durable, 0));
     }
   }
@@ -186,26 +193,27 @@ final class SyntheticCluster {
   private void putCopyset(int number, int... members) {
     CopysetKey key = new CopysetKey(new CopysetId(FIRST_COPYSET + number), CopysetGeneration.FIRST);
     List<ReplicaId> voters = IntStream.of(members).mapToObj(SyntheticCluster::replica).toList();
-    Membership membership = Membership.ofVoters(voters);
-    put(new CopysetRecord(key, membership, voters.getFirst().chunkserver(), 0));
-    for (int disk : members) {
-      boolean leads = disk == members[0];
-      reports
-          .get(disk)
-          .add(
-              new CopysetReport(
-                  key,
-                  leads,
-                  1,
-                  1,
-                  1,
-                  membership,
-                  List.of(),
-                  0,
-                  false,
-                  leads ? voters.subList(1, 3) : List.of(),
-                  new LogPosition(1, 1)));
-    }
+    CopysetRecord record =
+        new CopysetRecord(key, Membership.ofVoters(voters), voters.getFirst().chunkserver(), 0);
+    put(record);
+    IntStream.of(members).forEach(disk -> copysetsOfDisk.get(disk).add(record));
+  }
+
+  private CopysetReport report(int disk, CopysetRecord copyset) {
+    List<ReplicaId> voters = copyset.membership().voters();
+    boolean leads = voters.getFirst().equals(replica(disk));
+    return new CopysetReport(
+        copyset.copyset(),
+        leads,
+        1,
+        durableIndex,
+        durableIndex,
+        copyset.membership(),
+        List.of(),
+        0,
+        false,
+        leads ? voters.subList(1, 3) : List.of(),
+        new LogPosition(1, durableIndex));
   }
 
   private void putVolume(int number, int segments) {
@@ -334,11 +342,11 @@ final class SyntheticCluster {
             new ChunkserverReport(
                 replica(disk),
                 start(),
-                TestCluster.Disk.seen(0, 0, 0, 1),
+                TestCluster.Disk.seen(0, seenRevision, 0, 1),
                 new ChunkserverReport.Capacity(
                     SLOTS_OF_16_TB, 0, GIB, 0, ClusterFormat.NEWEST, 0, SLOTS_OF_16_TB),
                 Optional.empty(),
-                reports.get(disk),
+                copysetsOfDisk.get(disk).stream().map(copyset -> report(disk, copyset)).toList(),
                 List.of()));
   }
 
@@ -351,6 +359,43 @@ final class SyntheticCluster {
       time.advance(Duration.ofSeconds(1));
       assertThat(faults.halts()).isEmpty();
     }
+  }
+
+  /**
+   * Every copyset commits an entry each second. The disks' heartbeats are spread over the second,
+   * and each attachment is renewed every three seconds.
+   */
+  void runBusy(int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      durableIndex++;
+      for (int disk = 0; disk < disks; disk++) {
+        seenRevision = await(heartbeat(disk)).authority().metastoreRevision();
+        if ((durableIndex + disk) % 3 == 0) {
+          renewAttachments(disk);
+        }
+        time.advance(Duration.ofSeconds(1).dividedBy(disks));
+      }
+      assertThat(faults.halts()).isEmpty();
+    }
+  }
+
+  private void renewAttachments(int disk) {
+    for (int volume = disk; volume < volumes; volume += disks) {
+      assertThat(await(mds.services().metadata().renew("host", List.of(attachment(volume)))))
+          .as("the fenced attachments")
+          .isEmpty();
+    }
+  }
+
+  /** By how many entries the stalest stored index is behind the disks' reports. */
+  long durableLag() {
+    return durableIndex
+        - store.contents().stream()
+            .filter(entry -> entry.key().startsWith(Keys.of("durable")))
+            .map(entry -> (DurableRecord) Tables.codec().decode(entry.key(), entry.value()))
+            .flatMap(record -> record.durableIndexes().values().stream())
+            .min(Long::compare)
+            .orElseThrow();
   }
 
   <T> T await(CompletionStage<T> stage) {

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -37,9 +38,9 @@ import java.util.function.ToIntFunction;
  * Takes heartbeats and keeps what stores say to have durable.
  *
  * <p>The durable record is written before the answer when a store is heard of in a new start or
- * names a copyset for the first time; else every few seconds, beside the answer: it may lag behind,
- * never run ahead. It never goes back: a replica that has just started reports less than it had
- * reported, until it hears what is committed, and reports may overtake each other. Of a copyset
+ * names a copyset for the first time; else every few seconds, in {@link DurableBatches}: it may lag
+ * behind, never run ahead. It never goes back: a replica that has just started reports less than it
+ * had reported, until it hears what is committed, and reports may overtake each other. Of a copyset
  * that the store belongs to no more nothing is kept: its replica there is to be removed.
  *
  * <p>With it goes the revision of the metadata store that the store has seen and keeps. Each start
@@ -58,6 +59,7 @@ public final class Heartbeats {
   private final ToIntFunction<CopysetRecord> spareSlots;
   private final Function<CopysetRecord, Optional<MetadataReserve>> metadataReserve;
   private final Supplier<RebuildLimits> rebuildLimits;
+  private final DurableBatches batches;
   private final Map<ChunkserverId, Long> writtenAtNanos = new TreeMap<>();
   private final Map<ReplicaId, Memory> memories = new HashMap<>();
 
@@ -95,6 +97,7 @@ public final class Heartbeats {
     this.spareSlots = spareSlots;
     this.metadataReserve = metadataReserve;
     this.rebuildLimits = rebuildLimits;
+    this.batches = new DurableBatches(context, this::currentRecord);
   }
 
   CompletionStage<HeartbeatReply> take(ChunkserverReport report) {
@@ -105,8 +108,11 @@ public final class Heartbeats {
           if (mustWriteFirst) {
             return write(report);
           }
-          if (writeIsDue(report)) {
+          if (showsThisStart(report.replica())) {
             context.background(write(report));
+          } else if (writeIsDue(report)) {
+            writtenAtNanos.put(report.replica().chunkserver(), context.loop().nanoTime());
+            batches.add(report.replica(), report.copysets().size());
           }
           return context.gate().read(() -> reply(report));
         });
@@ -267,11 +273,7 @@ public final class Heartbeats {
   }
 
   private boolean writeIsDue(ChunkserverReport report) {
-    ChunkserverId id = report.replica().chunkserver();
-    if (showsThisStart(report.replica())) {
-      return true;
-    }
-    Long written = writtenAtNanos.get(id);
+    Long written = writtenAtNanos.get(report.replica().chunkserver());
     return (written == null || context.loop().nanoTime() - written >= WRITE_INTERVAL.toNanos())
         && !lastDurable(report.replica()).equals(recorded(report.replica()));
   }
@@ -286,19 +288,23 @@ public final class Heartbeats {
 
   private CompletionStage<HeartbeatReply> write(ChunkserverReport report) {
     ChunkserverId id = report.replica().chunkserver();
-    writtenAtNanos.put(id, context.loop().nanoTime());
+    // A new leader writes all records at once. Their next writes must not share one second too.
+    Duration headStart = Duration.ofSeconds(id.value() % WRITE_INTERVAL.toSeconds());
+    writtenAtNanos.put(id, context.loop().nanoTime() - headStart.toNanos());
     return context
         .gate()
         .write(() ->
             new Decision<>(
-                List.of(
-                    new Change.Put(
-                        new DurableRecord(
-                            id,
-                            report.start().generation(),
-                            lastDurable(report.replica()),
-                            seenRevision(report.replica())))),
-                () -> reply(report)));
+                List.of(new Change.Put(currentRecord(report.replica()))), () -> reply(report)));
+  }
+
+  /** Has the generation of the store's latest heartbeat, so a late write undoes no restart. */
+  private DurableRecord currentRecord(ReplicaId replica) {
+    return new DurableRecord(
+        replica.chunkserver(),
+        Objects.requireNonNull(memories.get(replica)).generation,
+        lastDurable(replica),
+        seenRevision(replica));
   }
 
   private HeartbeatReply reply(ChunkserverReport report) {
