@@ -50,10 +50,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -97,6 +99,7 @@ final class World implements AutoCloseable {
   private final Set<String> cordoned = new HashSet<>();
 
   private final Set<String> written = new HashSet<>();
+  private final Queue<String> requests = new ConcurrentLinkedQueue<>();
   private boolean dead;
   private final KubernetesClient mortal =
       TestApiServer.client()
@@ -131,7 +134,9 @@ final class World implements AutoCloseable {
       if (dead) {
         throw new IllegalStateException("the operator is dead");
       }
-      if (forbidden.test(request.method() + " " + request.uri().getPath())) {
+      String line = request.method() + " " + request.uri().getPath();
+      requests.add(line);
+      if (forbidden.test(line)) {
         builder.setHeader("Impersonate-User", "nobody");
       }
       dead =
@@ -315,6 +320,13 @@ final class World implements AutoCloseable {
       }
       return done;
     });
+  }
+
+  /** The requests that the operator makes during the work, as "METHOD PATH". */
+  List<String> requestsOf(Runnable work) {
+    requests.clear();
+    work.run();
+    return List.copyOf(requests);
   }
 
   /** Repeats the work with the operator's client until the operator survives it. */

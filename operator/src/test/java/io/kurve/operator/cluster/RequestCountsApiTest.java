@@ -1,0 +1,95 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The number of lists that a pass reads does not depend on the number of disks. */
+@Tag("long")
+class RequestCountsApiTest extends RestoreFixture {
+  private static final int MORE_DISKS = 9;
+
+  @Test
+  void aPassListsEachKindOnceHoweverManyDisksItTakesOrApplies() {
+    for (int i = 0; i < MORE_DISKS; i++) {
+      world.plug(
+          1 + i % 3, FakeEngine.disk(world.name + "more" + i, Optional.empty(), Optional.empty()));
+    }
+    List<String> taking = world.requestsOf(world::reconciliation);
+    world.settle();
+    assertThat(world.pods(PodRole.CHUNKSERVER)).hasSize(3 + MORE_DISKS);
+
+    world.restartOperatorIn(Optional.empty());
+    List<String> restart = world.requestsOf(world::reconciliation);
+
+    assertThat(
+            List.of(
+                lists(taking, "volumeattachments"),
+                lists(restart, "statefulsets"),
+                lists(restart, "services"),
+                lists(restart, "nodes")))
+        .containsExactly(1L, 1L, 1L, 3L);
+    assertThat(world.requestsOf(world::reconciliation)).allMatch(line -> line.startsWith("GET "));
+  }
+
+  @Test
+  void aDeletionIsSeenWithoutAListForEachObject() {
+    Owned owned = new Owned(world.context.client(), world.name, world.name, new HashMap<>());
+    List<String> names =
+        owned.of(StatefulSet.class, PodRole.CHUNKSERVER).stream().map(Owned::name).toList();
+
+    List<String> requests =
+        world.requestsOf(() ->
+            names.forEach(
+                name -> owned.delete(owned.named(StatefulSet.class, name).orElseThrow())));
+
+    assertThat(lists(requests, "statefulsets")).isZero();
+    assertThat(owned.named(StatefulSet.class, names.getFirst())).isEmpty();
+    assertThat(owned.of(StatefulSet.class, PodRole.CHUNKSERVER)).isEmpty();
+  }
+
+  @Test
+  void theDisksOfOtherNodesCostNoRequests() {
+    world.addNode(4);
+    world.patch(Node.class, world.node(4), "{'metadata':{'labels':{'world':'other'}}}");
+    for (int i = 0; i < MORE_DISKS; i++) {
+      world.create(
+          "{apiVersion: kurve.io/v1alpha1, kind: KurveDisk, metadata: {name: %1$s-%2$d}, spec: {node: %1$s, identity: d%2$d}}"
+              .formatted(world.node(4), i));
+    }
+
+    assertThat(world.requestsOf(world::reconciliation))
+        .filteredOn(line -> line.endsWith("/nodes/" + world.node(4)))
+        .isEmpty();
+  }
+
+  @Test
+  void restoresShareTheirListOfJobs() {
+    long forOne = jobListsWithRestores(0, 1);
+
+    assertThat(jobListsWithRestores(1, 10)).isEqualTo(forOne);
+  }
+
+  /** Counts a pass in which each restore waits for its Job or for a slot. */
+  private long jobListsWithRestores(int from, int to) {
+    for (int i = from; i < to; i++) {
+      world.create(
+          "{apiVersion: kurve.io/v1alpha1, kind: KurveRestore, metadata: {name: r%1$d, namespace: %2$s}, spec: {cluster: %3$s, objectStore: main, source: {claim: c%1$d}}}"
+              .formatted(i, tenant, world.name));
+    }
+    world.backupPass();
+    return lists(world.requestsOf(world::backupPass), "jobs");
+  }
+
+  private static long lists(List<String> requests, String plural) {
+    return requests.stream().filter(line -> line.matches("GET .*/" + plural)).count();
+  }
+}
