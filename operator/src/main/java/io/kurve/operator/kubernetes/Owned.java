@@ -5,13 +5,17 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Namespaced;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.nio.charset.StandardCharsets;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * What the operator has made for one cluster, as one pass finds it. It is known by a label and not
@@ -29,7 +33,14 @@ public final class Owned {
   private final String namespace;
   private final String cluster;
   private final Map<String, Long> generations;
-  private final Map<Class<?>, List<? extends HasMetadata>> lists = new HashMap<>();
+  private final Map<Class<?>, Listing> listings = new HashMap<>();
+
+  /**
+   * The objects of one kind, as they were listed or applied.
+   *
+   * @param deleted since the list was read; only the API server knows whether they are gone yet
+   */
+  private record Listing(SortedMap<String, HasMetadata> byName, Set<String> deleted) {}
 
   /**
    * @param generations by kind and name, of what this process has applied; outlives the pass
@@ -42,19 +53,10 @@ public final class Owned {
     this.generations = generations;
   }
 
-  /** By name; read once a pass, and again after one of the kind was changed. */
+  /** By name; read once a pass, and again after one of the kind was deleted. */
   public <T extends HasMetadata> List<T> all(Class<T> kind) {
-    return lists
-        .computeIfAbsent(
-            kind,
-            _ ->
-                Pages.all(
-                    Namespaced.class.isAssignableFrom(kind)
-                        ? client.resources(kind).inNamespace(namespace).withLabel(CLUSTER, cluster)
-                        : client.resources(kind).withLabel(CLUSTER, cluster)))
-        .stream()
+    return listing(kind, deleted -> !deleted.isEmpty()).byName().values().stream()
         .map(kind::cast)
-        .sorted(Comparator.comparing(Owned::name))
         .toList();
   }
 
@@ -63,7 +65,28 @@ public final class Owned {
   }
 
   public <T extends HasMetadata> Optional<T> named(Class<T> kind, String name) {
-    return all(kind).stream().filter(object -> name(object).equals(name)).findFirst();
+    return Optional.ofNullable(listing(kind, deleted -> deleted.contains(name)).byName().get(name))
+        .map(kind::cast);
+  }
+
+  private <T extends HasMetadata> Listing listing(
+      Class<T> kind, Predicate<Set<String>> outdatedBy) {
+    Listing listing = listings.get(kind);
+    if (listing == null || outdatedBy.test(listing.deleted())) {
+      listing = read(kind);
+      listings.put(kind, listing);
+    }
+    return listing;
+  }
+
+  private <T extends HasMetadata> Listing read(Class<T> kind) {
+    SortedMap<String, HasMetadata> byName = new TreeMap<>();
+    Pages.stream(
+            Namespaced.class.isAssignableFrom(kind)
+                ? client.resources(kind).inNamespace(namespace).withLabel(CLUSTER, cluster)
+                : client.resources(kind).withLabel(CLUSTER, cluster))
+        .forEach(object -> byName.put(name(object), object));
+    return new Listing(byName, new HashSet<>());
   }
 
   /** Whether the object exists, and was last applied from another manifest. */
@@ -93,17 +116,16 @@ public final class Owned {
       manifest.withObject("/metadata").put("namespace", namespace);
     }
     T object = client.getKubernetesSerialization().convertValue(manifest, kind);
-    generations.put(
-        key,
-        generation(
-            client.resource(object).fieldManager(MANAGER).forceConflicts().serverSideApply()));
-    lists.remove(kind);
+    T applied = client.resource(object).fieldManager(MANAGER).forceConflicts().serverSideApply();
+    generations.put(key, generation(applied));
+    listing(kind, _ -> false).byName().put(name, Pages.withoutManagedFields(applied));
   }
 
   public void delete(HasMetadata object) {
     client.resource(object).delete();
     generations.remove(object.getClass().getSimpleName() + "/" + name(object));
-    lists.remove(object.getClass());
+    Optional.ofNullable(listings.get(object.getClass()))
+        .ifPresent(listing -> listing.deleted().add(name(object)));
   }
 
   private static long generation(HasMetadata object) {

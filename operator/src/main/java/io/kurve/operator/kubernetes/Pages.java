@@ -62,7 +62,13 @@ public final class Pages {
       Listable<? extends KubernetesResourceList<T>> kind, long perPage, @Nullable String token) {
     KubernetesResourceList<T> page =
         kind.list(new ListOptionsBuilder().withLimit(perPage).withContinue(token).build());
-    page.getItems().forEach(item -> item.getMetadata().setManagedFields(new ArrayList<>()));
+    page.getItems().forEach(Pages::withoutManagedFields);
     return page;
+  }
+
+  /** Changes the object, and returns it. */
+  public static <T extends HasMetadata> T withoutManagedFields(T object) {
+    object.getMetadata().setManagedFields(new ArrayList<>());
+    return object;
   }
 }
