@@ -27,7 +27,9 @@ import io.kurve.operator.metrics.OperatorMetrics;
 import io.kurve.operator.preflight.PreflightEndpoint;
 import io.kurve.operator.preflight.ProbePods;
 import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.volume.Mirrors;
 import io.kurve.operator.volume.UserVolumes;
+import io.kurve.operator.volume.VolumeCache;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.hotspot.StandardExports;
@@ -83,6 +85,7 @@ public final class OperatorMain {
   private static final int PASSES_AT_ONCE = 4;
   private static final Duration FAILOVER_PAUSE = Duration.ofSeconds(2);
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(5);
+  private static final Duration MIRRORS_PAUSE = Duration.ofSeconds(10);
 
   private static final Duration INVENTORY_PAUSE = Duration.ofSeconds(30);
   private static final Duration SNAPSHOT_SIZES_PAUSE = Duration.ofMinutes(5);
@@ -123,6 +126,7 @@ public final class OperatorMain {
             InstantSource.system(),
             new Statuses(client, InstantSource.system()));
     Clusters clusters = new Clusters(context);
+    Mirrors mirrors = new Mirrors(context, clusters::open);
     // A standby observes too, so that it can act as soon as it leads.
     KubeletLeases leases = new KubeletLeases(client, () -> Duration.ofNanos(System.nanoTime()));
     Repeater.start("observing kubelet leases", FAILOVER_PAUSE, leases::observe);
@@ -132,6 +136,9 @@ public final class OperatorMain {
         new LeaderCallbacks(
             () -> {
               Repeater.start("failover", FAILOVER_PAUSE, failover::reconcile);
+              VolumeCache volumes = new VolumeCache(client);
+              Repeater.start(
+                  "mirrors", MIRRORS_PAUSE, () -> volumes.objects().ifPresent(mirrors::reconcile));
               Repeater.start(
                   "removing preflight pods",
                   PROBES_PAUSE,
@@ -178,7 +185,7 @@ public final class OperatorMain {
                         .withLeaderCallbacks(leadership)
                         .build()));
     operator.register(new ClusterReconciler(clusters, namespace));
-    operator.register(new VolumeReconciler(new UserVolumes(context, clusters::open)));
+    operator.register(new VolumeReconciler(new UserVolumes(context, clusters::open, mirrors)));
     operator.start();
     CollectorRegistry registry = new CollectorRegistry();
     new StandardExports().register(registry);

@@ -55,7 +55,6 @@ import io.kurve.operator.rollout.Verdicts;
 import io.kurve.operator.tls.ClusterTls;
 import io.kurve.operator.volume.ClaimRecords;
 import io.kurve.operator.volume.EarlierPublications;
-import io.kurve.operator.volume.Mirrors;
 import io.kurve.operator.volume.SavedVolumes;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -75,7 +74,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   Secret ─> id in the status ─> certificates ─> etcd ─> MDS ─> it answers: the order to make it is withdrawn
- *          ─> metaservers, pools, disks ─> chunkservers ─> policy, volumes ─> one step of a roll
+ *          ─> metaservers, pools, disks ─> chunkservers ─> policy ─> one step of a roll
  *          ─> format ─> object stores ─> one step of TLS ─> status
  * </pre>
  *
@@ -477,9 +476,6 @@ public final class Clusters {
           .ifPresent(scrub -> report.find(ClusterConditions.SCRUB_CLEAN, Verdicts.scrub(scrub)));
     });
     status.ifPresent(known -> show(reconciliation, known, pools, ready, report));
-    fileSystems
-        .flatMap(Answer::orNoneIfUnsupported)
-        .ifPresent(known -> Mirrors.reconcile(reconciliation, status.orElseThrow(), known));
     pools
         .existing(Pool.DEFAULT)
         .ifPresent(pool -> secret.recordReplicas(context, reconciliation.spec(), pool.replicas()));

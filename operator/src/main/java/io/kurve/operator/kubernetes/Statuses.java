@@ -46,6 +46,16 @@ public final class Statuses {
       Function<S, List<Condition>> conditionsOf,
       Map<String, Finding> findings,
       Function<List<Condition>, S> status) {
+    store(object, conditionsOf, findings, status)
+        .forEach(condition -> tell(object, condition.reason(), condition.message()));
+  }
+
+  /** As {@link #write}, but without events. Returns the conditions whose reason has changed. */
+  public <S> List<Condition> store(
+      CustomResource<?, S> object,
+      Function<S, List<Condition>> conditionsOf,
+      Map<String, Finding> findings,
+      Function<List<Condition>, S> status) {
     Optional<S> before = Optional.ofNullable(object.getStatus());
     Map<String, Condition> conditions = new TreeMap<>();
     before.map(conditionsOf).orElse(List.of()).forEach(one -> conditions.put(one.type(), one));
@@ -63,24 +73,35 @@ public final class Statuses {
     if (!before.equals(Optional.of(after))) {
       object.setStatus(after);
       object.setMetadata(client.resource(object).updateStatus().getMetadata());
-      news.forEach(condition -> tell(object, condition.reason(), condition.message()));
     }
+    return news;
   }
 
   private Condition condition(
       HasMetadata object, String type, Finding finding, Optional<Condition> last) {
-    String message = finding.message();
     return new Condition(
         type,
         finding.holds() ? "True" : "False",
         finding.reason(),
-        message.length() <= LONGEST_MESSAGE
-            ? message
-            : message.substring(0, LONGEST_MESSAGE - 3) + "...",
+        shortened(finding.message()),
         object.getMetadata().getGeneration(),
         last.filter(one -> one.holds() == finding.holds())
             .map(Condition::lastTransitionTime)
             .orElseGet(this::now));
+  }
+
+  /** Whether writing the finding would leave the object's condition as it is. */
+  public static boolean shows(HasMetadata object, Condition condition, Finding finding) {
+    return condition.holds() == finding.holds()
+        && condition.reason() == finding.reason()
+        && condition.message().equals(shortened(finding.message()))
+        && Objects.equals(condition.observedGeneration(), object.getMetadata().getGeneration());
+  }
+
+  private static String shortened(String message) {
+    return message.length() <= LONGEST_MESSAGE
+        ? message
+        : message.substring(0, LONGEST_MESSAGE - 3) + "...";
   }
 
   /** In an event, and in the log. */

@@ -11,6 +11,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.reconcile.Report;
+import io.kurve.operator.reconcile.SurveyTimer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,13 +38,12 @@ import org.slf4j.LoggerFactory;
 public final class ClaimRecords {
   private static final Logger LOG = LoggerFactory.getLogger(ClaimRecords.class);
   private static final Duration MIN_PAUSE = Duration.ofSeconds(10);
-  private static final Duration PAUSE_PER_RECORD = Duration.ofMillis(10);
 
   /** Longer than the election of an MDS. */
   private static final Duration MAX_UNREPORTED_FAILURE = Duration.ofMinutes(1);
 
+  private final SurveyTimer timer = new SurveyTimer(MIN_PAUSE);
   private @Nullable Instant failingSince;
-  private Instant next = Instant.MIN;
   private String lastStamp = "";
 
   /**
@@ -78,14 +78,14 @@ public final class ClaimRecords {
   /** Returns whether a round was due and has succeeded. */
   public boolean synchronize(Reconciliation reconciliation, String stamp, Report report) {
     Instant now = reconciliation.context().clock().instant();
-    if (stamp.equals(lastStamp) && now.isBefore(next)) {
+    if (stamp.equals(lastStamp) && !timer.isDue(now)) {
       return false;
     }
     try {
       Plan plan = round(reconciliation, stamp);
       failingSince = null;
       lastStamp = stamp;
-      next = now.plus(MIN_PAUSE).plus(PAUSE_PER_RECORD.multipliedBy(plan.records().size()));
+      timer.surveyed(now, plan.records().size());
       report.find(ClusterConditions.CLAIMS_RESTORED, plan.restored());
       report.find(ClusterConditions.CLAIMS_SAVED, plan.saved());
       return true;

@@ -18,7 +18,6 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
@@ -41,11 +40,18 @@ public final class UserVolumes {
 
   private final OperatorContext context;
   private final Function<String, Optional<Reconciliation>> openCluster;
+  private final Mirrors mirrors;
 
+  /**
+   * @param mirrors whose rounds survey the pools' health and the used space for all volumes
+   */
   public UserVolumes(
-      OperatorContext context, Function<String, Optional<Reconciliation>> openCluster) {
+      OperatorContext context,
+      Function<String, Optional<Reconciliation>> openCluster,
+      Mirrors mirrors) {
     this.context = context;
     this.openCluster = openCluster;
+    this.mirrors = mirrors;
   }
 
   public void reconcile(String name) {
@@ -64,17 +70,19 @@ public final class UserVolumes {
       return;
     }
     try (Engine engine = reconciliation.get().engine()) {
+      VolumeSurvey survey = mirrors.surveyOf(reconciliation.get());
       VolumeView volume =
           fileSystemHandle(object)
               .map(handle -> growFileSystem(reconciliation.get(), object, handle))
-              .orElseGet(() -> growVolume(reconciliation.get(), object));
-      Mirrors.show(context, object, volume, volume.health());
+              .orElseGet(() -> growVolume(reconciliation.get(), object, survey));
+      VolumeStatus.of(object, volume, survey).write(context);
     } catch (KurveException e) {
       report(object, finding(e));
     }
   }
 
-  private static VolumeView growVolume(Reconciliation reconciliation, KurveVolume object) {
+  private static VolumeView growVolume(
+      Reconciliation reconciliation, KurveVolume object, VolumeSurvey survey) {
     Engine engine = reconciliation.engine();
     VolumeId id = volumeId(reconciliation, object);
     Provisioned volume = Stages.await(engine.provisioning().provisioned(id));
@@ -82,11 +90,7 @@ public final class UserVolumes {
       Stages.await(engine.volumes().resize(volume.volume().name(), sizeBytes(object)));
       volume = Stages.await(engine.provisioning().provisioned(id));
     }
-    return VolumeView.of(
-        reconciliation.id(),
-        volume,
-        Stages.await(engine.inspection().status()),
-        Answer.of(engine.spaceUsage().usage()).value());
+    return VolumeView.of(reconciliation.id(), volume, survey);
   }
 
   /** An object stands for a file system only if a user has taken its mirror over. */

@@ -3,12 +3,10 @@ package io.kurve.operator.volume;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
-import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
-import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.security.MasterKeyName;
@@ -26,6 +24,7 @@ import java.util.Optional;
  *
  * @param id unique among the cluster's volumes and file systems
  * @param usedBytes empty while it is unknown
+ * @param trouble of the volume itself, not of its pool
  */
 record VolumeView(
     KurveVolume.Kind kind,
@@ -38,18 +37,9 @@ record VolumeView(
     boolean shared,
     Optional<MasterKeyName> masterKey,
     List<String> nodes,
-    Finding health) {
+    Optional<Finding> trouble) {
 
-  private static final String SEE = " — see status.problems of its KurveCluster";
-
-  /**
-   * @param usage empty if the MDS did not answer
-   */
-  static VolumeView of(
-      ClusterId cluster,
-      Provisioned provisioned,
-      ClusterStatus status,
-      Optional<SpaceUsage.Report> usage) {
+  static VolumeView of(ClusterId cluster, Provisioned provisioned, VolumeSurvey survey) {
     Volume volume = provisioned.volume();
     List<Attachment> attachments = provisioned.use().attachments();
     Optional<Finding> failed =
@@ -73,11 +63,11 @@ record VolumeView(
         new VolumeHandle(cluster, provisioned.firstId()).toString(),
         volume.pool(),
         volume.sizeBytes(),
-        usage.map(report -> report.volumes().get(volume.id())).map(SpaceUsage.OfVolume::heldBytes),
+        survey.usedBytes(volume.id()),
         volume.shared(),
         volume.masterKey(),
         attachments.stream().map(Attachment::host).distinct().toList(),
-        health(failed.or(() -> silent), status));
+        failed.or(() -> silent));
   }
 
   /** Empty for one that is deleted: like a volume, it is not shown while in the recycle bin. */
@@ -106,12 +96,10 @@ record VolumeView(
             true,
             fileSystem.masterKey(),
             sessions.stream().map(Session::host).distinct().sorted().toList(),
-            health(
-                trouble(report.orElse(SharedFileSystem.Report.notServing(Optional.empty()))),
-                status)));
+            troubleIn(report.orElse(SharedFileSystem.Report.notServing(Optional.empty())))));
   }
 
-  private static Optional<Finding> trouble(SharedFileSystem.Report report) {
+  private static Optional<Finding> troubleIn(SharedFileSystem.Report report) {
     if (report.problem().isPresent()) {
       return Optional.of(
           new Finding(
@@ -139,17 +127,5 @@ record VolumeView(
         Reason.HostSilent,
         "node %s has %s and is unresponsive — if the node is dead and failover does not move the pod, taint the node out-of-service"
             .formatted(node, what));
-  }
-
-  /** Chunks are spread over the pool, so nothing is healthier than the pool's copysets. */
-  private static Finding health(Optional<Finding> own, ClusterStatus status) {
-    if (status.health() == Health.STALLED) {
-      return Finding.not(
-          Reason.Stalled, "some of the pool's data has no majority: I/O may stall" + SEE);
-    }
-    return own.orElse(
-        status.reasons().stream().anyMatch(reason -> reason.code().equals("COPYSET_DEGRADED"))
-            ? new Finding(true, Reason.Degraded, "some of the pool's data lacks a replica" + SEE)
-            : Finding.good("all replicas are available"));
   }
 }

@@ -338,7 +338,7 @@ class ClustersApiTest extends WorldFixture {
     assertThatThrownBy(() -> ask.accept("16Mi")).hasMessageContaining("can only grow");
     ask.accept("32Mi");
     world.userVolumes().reconcile(name);
-    world.reconciliation();
+    world.mirrorRound();
 
     assertThat(volume(name).getStatus().conditions()).allMatch(Condition::holds);
     assertThat(
@@ -361,11 +361,11 @@ class ClustersApiTest extends WorldFixture {
     world.userVolumes().reconcile(world.name);
     assertThat(world.userVolumes().release(world.name)).isTrue();
     world.admin.resources(KurveVolume.class).withName(world.name).delete();
-    world.reconciliation();
+    world.mirrorRound();
     assertThat(world.engine.volumes).hasSize(1);
 
     world.patch(KurveVolume.class, world.name, "{'spec':{'deletionPolicy':'Delete'}}");
-    world.reconciliation();
+    world.mirrorRound();
     assertThat(volume(world.name).getStatus().conditions())
         .map(Condition::reason)
         .containsExactly(Reason.OnlyShown);
@@ -436,7 +436,7 @@ class ClustersApiTest extends WorldFixture {
     world.engine.volumes.put(
         "other", world.engine.made(new NewVolume(world.name + "-claimed", 1 << 30, 512, false)));
     world.userVolumes().reconcile(world.name);
-    world.reconciliation();
+    world.mirrorRound();
     Function<String, Optional<String>> size =
         name ->
             Optional.ofNullable(world.admin.resources(KurveVolume.class).withName(name).get())
@@ -447,7 +447,7 @@ class ClustersApiTest extends WorldFixture {
     world.engine.volumes.remove("other");
     assertThat(world.userVolumes().release(world.name)).isTrue();
     world.userVolumes().reconcile(world.name);
-    world.reconciliation();
+    world.mirrorRound();
     assertThat(world.engine.volumes).isEmpty();
     assertThat(size.apply(world.name + "-claimed")).isEmpty();
   }

@@ -152,6 +152,15 @@ public final class FakeEngine implements Engine {
   StopAnswer permit = new StopAnswer.Permitted(Duration.ofMinutes(10));
   VolumePolicy policy = VolumePolicy.STANDARD;
   long usedBytesPerDisk;
+
+  /** Empty while no copyset answers a survey. */
+  Optional<Long> usedBytesPerVolume = Optional.of(3L << 20);
+
+  int usageSurveys;
+
+  /** Of the pools that are not healthy. */
+  final Map<String, Health> poolHealth = new TreeMap<>();
+
   RebuildLimits limits = RebuildLimits.NONE;
   ScrubPolicy scrubPolicy = ScrubPolicy.STANDARD;
   List<ClusterInspection.Reason> scrubProblems = List.of();
@@ -376,12 +385,14 @@ public final class FakeEngine implements Engine {
       }
       case "usage" -> {
         requireNewMds();
+        usageSurveys++;
         yield new SpaceUsage.Report(
             volumes.values().stream()
+                .filter(_ -> usedBytesPerVolume.isPresent())
                 .collect(
                     Collectors.toMap(
                         one -> one.volume().id(),
-                        _ -> new SpaceUsage.OfVolume(3 << 20, 16 << 20),
+                        _ -> new SpaceUsage.OfVolume(usedBytesPerVolume.orElseThrow(), 16 << 20),
                         (first, _) -> first)),
             Map.of());
       }
@@ -514,7 +525,7 @@ public final class FakeEngine implements Engine {
         count,
         count >= (name.equals(Pool.DEFAULT) ? replicas : wanted) ? 16 : 0,
         0,
-        Health.OK,
+        poolHealth.getOrDefault(name, Health.OK),
         bytes,
         0,
         bytes,
@@ -630,7 +641,7 @@ public final class FakeEngine implements Engine {
     boolean founded = registered.size() >= replicas;
     return new ClusterStatus(
         new ClusterId(new UUID(0, 0)),
-        founded ? Health.OK : Health.STALLED,
+        founded && !poolHealth.containsValue(Health.STALLED) ? Health.OK : Health.STALLED,
         founded
             ? troubles
             : List.of(

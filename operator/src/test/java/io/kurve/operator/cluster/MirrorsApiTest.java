@@ -2,19 +2,34 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.FailureDomain;
+import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.volume.VolumeCache;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 @Tag("long")
 class MirrorsApiTest extends WorldFixture {
+  /** More than one round may write. */
+  private static final int MANY = 120;
 
   @Test
   void aFailedFileSystemIsAConditionAndOneEventOnTheVolumeAndItsClaim() {
@@ -44,8 +59,8 @@ class MirrorsApiTest extends WorldFixture {
             0,
             List.of(),
             Optional.of("xfs has shut down on a")));
-    world.reconciliation();
-    world.reconciliation();
+    world.mirrorRound();
+    world.mirrorRound();
 
     assertThat(reason()).isEqualTo(Reason.FileSystemFailed);
     assertThat(
@@ -63,7 +78,7 @@ class MirrorsApiTest extends WorldFixture {
         .containsExactlyInAnyOrder("KurveVolume", "PersistentVolumeClaim");
 
     world.engine.volumes.put(world.name, well);
-    world.reconciliation();
+    world.mirrorRound();
     assertThat(reason()).isEqualTo(Reason.AsWanted);
   }
 
@@ -76,10 +91,10 @@ class MirrorsApiTest extends WorldFixture {
         Optional.empty(),
         new SharedFileSystem.Session(1, "b", Duration.ofMinutes(2)),
         new SharedFileSystem.Session(2, "a", Duration.ZERO));
-    world.reconciliation();
+    world.mirrorRound();
     world.engine.volumes.put(
         "v", world.engine.made(new NewVolume(world.name, 1 << 30, 512, false)));
-    world.reconciliation();
+    world.mirrorRound();
 
     assertThat(
             world
@@ -103,6 +118,152 @@ class MirrorsApiTest extends WorldFixture {
     assertThat(world.userVolumes().release(world.name)).isTrue();
     assertThat(world.engine.fileSystems).isEmpty();
     assertThat(world.engine.volumes).containsOnlyKeys("v");
+  }
+
+  @Test
+  void aPoolsHealthReachesItsVolumesLateAHundredAtATimeAndWithoutEvents() {
+    ready();
+    world.engine.pools.put("other", FailureDomain.SERVER);
+    world.engine.volumes.put(
+        "other", world.engine.made(new NewVolume(world.name, 1 << 30, 512, false, "other")));
+    addVolumes(MANY);
+
+    setHealth(Health.STALLED);
+    assertThat(writesOfRounds(1)).as("during an election").isEmpty();
+    setHealth(Health.DEGRADED);
+    assertThat(writesOfRounds(17)).as("in the first three minutes").isEmpty();
+    assertThat(writesOfRounds(1)).hasSize(100).allMatch(line -> line.endsWith("/status"));
+    assertThat(writesOfRounds(2)).hasSize(MANY - 100).allMatch(line -> line.endsWith("/status"));
+    assertThat(count(Reason.Degraded)).isEqualTo(MANY);
+    assertThat(reason()).as("in another pool").isEqualTo(Reason.AsWanted);
+
+    world.restartOperatorIn(Optional.empty());
+    assertThat(writesOfRounds(1)).as("by a new operator").isEmpty();
+
+    setHealth(Health.STALLED);
+    assertThat(writesOfRounds(5)).hasSize(MANY);
+    assertThat(count(Reason.Stalled)).isEqualTo(MANY);
+    assertThat(reason()).as("in another pool").isEqualTo(Reason.AsWanted);
+
+    setHealth(Health.OK);
+    assertThat(writesOfRounds(2)).hasSize(MANY);
+    assertThat(count(Reason.AsWanted)).isEqualTo(MANY + 1);
+  }
+
+  @Test
+  void busyVolumesTakeTurnsAndHoldUpNoOtherChange() {
+    ready();
+    addVolumes(MANY);
+
+    world.engine.usedBytesPerVolume = Optional.of(4L << 20);
+    assertThat(writesOfRounds(1)).hasSize(100);
+    world.engine.usedBytesPerVolume = Optional.of(5L << 20);
+    world.engine.volumes.put(
+        "new", world.engine.made(new NewVolume(world.name, 1 << 30, 512, false)));
+    assertThat(writesOfRounds(1)).as("with the new mirror and its status").hasSize(102);
+    assertThat(world.volumes()).map(one -> one.getStatus().used()).containsOnly("4Mi", "5Mi");
+
+    world.engine.usedBytesPerVolume = Optional.empty();
+    assertThat(writesOfRounds(1)).as("after an incomplete survey").isEmpty();
+  }
+
+  @Test
+  void aUsersVolumeCausesNoSurveyOfItsOwn() {
+    ready();
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %1$s}, spec: {pool: %1$s, size: 32Mi}}"
+            .formatted(world.name));
+    world.userVolumes().reconcile(world.name);
+    world.mirrorRound();
+    world.userVolumes().reconcile(world.name);
+
+    assertThat(world.engine.usageSurveys).isOne();
+    assertThat(world.volumes()).map(one -> one.getStatus().used()).containsExactly("3Mi");
+  }
+
+  @Test
+  void anOutdatedCacheOrARefusalSkipsOnlyThatMirror() {
+    ready();
+    addVolumes(6);
+    List<KurveVolume> cached = new ArrayList<>(world.volumes());
+    cached.removeIf(one -> Owned.name(one).equals(nameOf(0)));
+    world.patch(KurveVolume.class, nameOf(1), "{'metadata':{'labels':{'changed':'yes'}}}");
+    world.admin.resources(KurveVolume.class).withName(nameOf(2)).delete();
+    world.patch(KurveVolume.class, nameOf(3), "{'metadata':{'labels':null}}");
+    world.engine.volumes.remove(nameOf(3));
+    world.forbidden = line -> line.contains(nameOf(4));
+    world.engine.usedBytesPerVolume = Optional.of(4L << 20);
+
+    world.mirrorRound(cached);
+
+    assertThat(world.volumes())
+        .map(one -> Owned.name(one) + " " + one.getStatus().used())
+        .containsExactly(
+            nameOf(0) + " 3Mi",
+            nameOf(1) + " 3Mi",
+            nameOf(3) + " 3Mi",
+            nameOf(4) + " 3Mi",
+            nameOf(5) + " 4Mi");
+    assertThat(cached).map(one -> one.getStatus().used()).containsOnly("3Mi");
+  }
+
+  @Test
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void theCacheFollowsKubernetesAndTheMirrorsOfADeletedClusterGo() {
+    ready();
+    addVolumes(1);
+    try (VolumeCache cache = new VolumeCache(world.admin)) {
+      await(() -> cache.objects().map(List::size).equals(Optional.of(1)));
+      List<KurveVolume> cached = cache.objects().orElseThrow();
+      assertThat(cached.getFirst().getMetadata().getManagedFields()).isEmpty();
+
+      world.patch(KurveCluster.class, world.name, "{'metadata':{'finalizers':null}}");
+      world.admin.resource(world.cluster()).delete();
+      world.mirrorRound(cached);
+
+      await(() -> cache.objects().orElseThrow().isEmpty());
+    }
+  }
+
+  private static void await(BooleanSupplier condition) {
+    while (!condition.getAsBoolean() && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+    }
+    assertThat(condition.getAsBoolean()).isTrue();
+  }
+
+  private String nameOf(int volume) {
+    return world.name + "-" + volume;
+  }
+
+  private void addVolumes(int count) {
+    for (int i = 0; i < count; i++) {
+      world.engine.volumes.put(
+          nameOf(i), world.engine.made(new NewVolume(nameOf(i), 1 << 30, 512, false)));
+    }
+    world.mirrorRound();
+  }
+
+  private void setHealth(Health health) {
+    world.engine.poolHealth.put(Pool.DEFAULT, health);
+    world.engine.troubles =
+        health == Health.OK
+            ? List.of()
+            : List.of(new ClusterInspection.Reason("COPYSET_DEGRADED", "copyset-1", "", ""));
+  }
+
+  private List<String> writesOfRounds(int rounds) {
+    return world
+        .requestsOf(() -> IntStream.range(0, rounds).forEach(_ -> world.mirrorRound()))
+        .stream()
+        .filter(line -> !line.startsWith("GET "))
+        .toList();
+  }
+
+  private long count(Reason reason) {
+    return world.volumes().stream()
+        .filter(one -> one.getStatus().conditions().getFirst().reason() == reason)
+        .count();
   }
 
   private Reason reason() {

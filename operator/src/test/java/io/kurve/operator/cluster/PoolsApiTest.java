@@ -59,6 +59,7 @@ class PoolsApiTest extends WorldFixture {
         "other",
         world.engine.made(new NewVolume(world.name + "-other", 1L << 30, 512, false, "hdd")));
     world.reconciliation();
+    world.mirrorRound();
 
     assertThat(world.podUids()).containsAll(before).hasSize(before.size() + 3);
     assertThat(world.cluster().getStatus().pools())

@@ -507,7 +507,7 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(world.engine.fileSystemSnapshots)
         .singleElement()
         .matches(kept -> kept.fileSystem() == 9 && !kept.fullName().equals(first));
-    world.reconciliation();
+    world.mirrorRound();
     assertThat(
             world
                 .admin

@@ -39,6 +39,7 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.volume.Mirrors;
 import io.kurve.operator.volume.UserVolumes;
 import io.kurve.testkit.TestCosts;
 import java.time.Duration;
@@ -108,11 +109,13 @@ final class World implements AutoCloseable {
           .build();
   OperatorContext context = contextIn(Optional.empty());
   private Clusters clusters = new Clusters(context);
+  private Mirrors mirrors = new Mirrors(context, clusters::open);
 
   /** As an upgrade of the chart with this value does. */
   void restartOperatorIn(Optional<Mesh> mesh) {
     context = contextIn(mesh);
     clusters = new Clusters(context);
+    mirrors = new Mirrors(context, clusters::open);
   }
 
   private OperatorContext contextIn(Optional<Mesh> mesh) {
@@ -293,7 +296,22 @@ final class World implements AutoCloseable {
   }
 
   UserVolumes userVolumes() {
-    return new UserVolumes(context, clusters::open);
+    return new UserVolumes(context, clusters::open, mirrors);
+  }
+
+  List<KurveVolume> volumes() {
+    return admin.resources(KurveVolume.class).list().getItems();
+  }
+
+  /** One round over all mirrors, with a cache that is up to date. */
+  void mirrorRound() {
+    mirrorRound(volumes());
+  }
+
+  /** The round takes place ten seconds after the last one, as in the operator. */
+  void mirrorRound(List<KurveVolume> cached) {
+    later = later.plusSeconds(10);
+    mirrors.reconcile(cached);
   }
 
   /** One pass over all schedules, and one over all restores. */
