@@ -2,6 +2,7 @@ package io.kurve.operator;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.informers.cache.ItemStore;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Cleaner;
@@ -16,6 +17,7 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.rate.RateLimited;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.javaoperatorsdk.operator.processing.event.source.informer.TransformingItemStore;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** When a cluster gets a pass: at each change of it, its pods, disks or pool, and by the clock. */
@@ -75,20 +78,31 @@ final class ClusterReconciler implements Reconciler<KurveCluster>, Cleaner<Kurve
                 .withNamespaces(namespace)
                 .withInformerListLimit(Pages.OBJECTS_PER_PAGE)
                 .withLabelSelector(Owned.CLUSTER)
+                .withItemStore(onlyMetadata(Pod::new))
                 .withSecondaryToPrimaryMapper(
                     pod -> Set.of(new ResourceID(Owned.label(pod, Owned.CLUSTER))))
                 .build(),
             context),
-        changesOfSpec(KurveDisk.class, context),
-        changesOfSpec(KurvePool.class, context));
+        changesOfSpec(KurveDisk.class, KurveDisk::new, context),
+        changesOfSpec(KurvePool.class, KurvePool::new, context));
+  }
+
+  /** These caches only wake the reconciler. A pass reads the objects themselves (ADR 051). */
+  private static <T extends HasMetadata> ItemStore<T> onlyMetadata(Supplier<T> empty) {
+    return new TransformingItemStore<>(whole -> {
+      T kept = empty.get();
+      kept.setMetadata(Pages.withoutManagedFields(whole).getMetadata());
+      return kept;
+    });
   }
 
   /** Their status is the operator's own work. */
   private static <T extends HasMetadata> EventSource<T, KurveCluster> changesOfSpec(
-      Class<T> kind, EventSourceContext<KurveCluster> context) {
+      Class<T> kind, Supplier<T> empty, EventSourceContext<KurveCluster> context) {
     return new InformerEventSource<>(
         InformerEventSourceConfiguration.from(kind, KurveCluster.class)
             .withInformerListLimit(Pages.OBJECTS_PER_PAGE)
+            .withItemStore(onlyMetadata(empty))
             .withOnUpdateFilter((now, before) ->
                 !now.getMetadata().getGeneration().equals(before.getMetadata().getGeneration()))
             .withSecondaryToPrimaryMapper(
