@@ -55,12 +55,10 @@ public final class Bindings {
                 attachment ->
                     Optional.ofNullable(
                         attachment.getSpec().getSource().getPersistentVolumeName())));
-    return Pages.matching(
-            client.persistentVolumes(),
-            volume ->
-                volume.getSpec().getCsi() != null
-                    && VolumeHandle.CSI_DRIVER.equals(volume.getSpec().getCsi().getDriver()))
-        .stream()
+    return Pages.stream(client.persistentVolumes())
+        .filter(volume ->
+            volume.getSpec().getCsi() != null
+                && VolumeHandle.CSI_DRIVER.equals(volume.getSpec().getCsi().getDriver()))
         .filter(volume -> handle.test(volume.getSpec().getCsi().getVolumeHandle()))
         .filter(volume -> isInUse(volume) || attached.contains(Owned.name(volume)))
         .map(volume -> {

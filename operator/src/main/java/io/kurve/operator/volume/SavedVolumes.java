@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -36,10 +37,18 @@ public final class SavedVolumes {
   private final Reconciliation reconciliation;
   private final KubernetesClient client;
   private final Templates templates;
-  private final List<PersistentVolume> volumes;
-  private final Map<String, List<PersistentVolume>> byHandle;
+  private final List<Present> volumes = new ArrayList<>();
+  private final Map<String, List<Present>> byHandle = new HashMap<>();
   private @Nullable Map<String, String> namesByHandle;
   private @Nullable Set<String> lastingClaims;
+
+  /**
+   * What is kept of a PersistentVolume, because ten thousand whole ones would strain the heap.
+   *
+   * @param details the JSON of its {@link Details}
+   */
+  private record Present(
+      String name, Optional<ObjectReference> claim, boolean reserved, String details) {}
 
   /** The stored JSON. Its keys never change. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -76,43 +85,46 @@ public final class SavedVolumes {
     this.reconciliation = reconciliation;
     this.client = reconciliation.client();
     this.templates = new Templates(client.getKubernetesSerialization());
-    this.volumes =
-        Pages.matching(
-            client.persistentVolumes(),
-            volume ->
-                volume.getSpec().getCsi() != null
-                    && volume.getSpec().getCsi().getDriver().equals(VolumeHandle.CSI_DRIVER)
-                    && volume
-                        .getSpec()
-                        .getCsi()
-                        .getVolumeHandle()
-                        .startsWith(reconciliation.id() + ":"));
-    this.byHandle =
-        volumes.stream()
-            .collect(
-                Collectors.groupingBy(
-                    volume -> volume.getSpec().getCsi().getVolumeHandle(),
-                    HashMap::new,
-                    Collectors.toCollection(ArrayList::new)));
+    Pages.stream(client.persistentVolumes())
+        .filter(volume ->
+            volume.getSpec().getCsi() != null
+                && volume.getSpec().getCsi().getDriver().equals(VolumeHandle.CSI_DRIVER)
+                && volume
+                    .getSpec()
+                    .getCsi()
+                    .getVolumeHandle()
+                    .startsWith(reconciliation.id() + ":"))
+        .forEach(this::add);
+  }
+
+  private void add(PersistentVolume volume) {
+    Present present =
+        new Present(
+            Owned.name(volume),
+            Optional.ofNullable(volume.getSpec().getClaimRef()),
+            isReserved(volume),
+            client.getKubernetesSerialization().asJson(Details.of(volume)));
+    byHandle
+        .computeIfAbsent(volume.getSpec().getCsi().getVolumeHandle(), _ -> new ArrayList<>(1))
+        .add(present);
+    volumes.add(present);
   }
 
   Stream<SavedClaim> records(String stamp) {
     return volumes.stream()
-        .filter(volume -> volume.getSpec().getClaimRef() != null)
-        .flatMap(volume -> {
-          ObjectReference claim = volume.getSpec().getClaimRef();
-          boolean reserved = isReserved(volume);
-          return reserved || lastingClaims().contains(claim.getUid())
-              ? Stream.of(
-                  new SavedClaim(
-                      SavedClaim.Kind.VOLUME,
-                      claim.getNamespace(),
-                      claim.getName(),
-                      stamp,
-                      reserved,
-                      client.getKubernetesSerialization().asJson(Details.of(volume))))
-              : Stream.empty();
-        });
+        .flatMap(volume ->
+            volume
+                .claim()
+                .filter(claim -> volume.reserved() || lastingClaims().contains(claim.getUid()))
+                .map(claim ->
+                    new SavedClaim(
+                        SavedClaim.Kind.VOLUME,
+                        claim.getNamespace(),
+                        claim.getName(),
+                        stamp,
+                        volume.reserved(),
+                        volume.details()))
+                .stream());
   }
 
   /** The claims' UIDs. A claim that a pod owns ends with that pod, and is left out. */
@@ -154,8 +166,8 @@ public final class SavedVolumes {
   /** After a wipe, a later claim of the same name must not bind a volume that is gone. */
   public void deleteReserved() {
     volumes.stream()
-        .filter(SavedVolumes::isReserved)
-        .forEach(volume -> client.resource(volume).delete());
+        .filter(Present::reserved)
+        .forEach(volume -> client.persistentVolumes().withName(volume.name()).delete());
   }
 
   RestoreOutcome restore(SavedClaim record) {
@@ -189,9 +201,7 @@ public final class SavedVolumes {
             .convertValue(templates.fill("restored-volume", values), PersistentVolume.class);
     volume.getSpec().setVolumeAttributesClassName(details.attributesClass());
     volume.getMetadata().getAnnotations().put(RECOVERED, "true");
-    byHandle
-        .computeIfAbsent(details.handle(), _ -> new ArrayList<>())
-        .add(client.resource(volume).create());
+    add(client.resource(volume).create());
     return new RestoreOutcome.Reserved();
   }
 
@@ -199,13 +209,15 @@ public final class SavedVolumes {
    * A block volume has one PersistentVolume. A shared file system can have one for each of several
    * claims.
    */
-  private static boolean standsFor(PersistentVolume volume, SavedClaim record, Details details) {
-    ObjectReference claim = volume.getSpec().getClaimRef();
+  private static boolean standsFor(Present volume, SavedClaim record, Details details) {
     return FileSystemHandle.parse(details.handle()).isEmpty()
-        || Owned.name(volume).equals(details.volume())
-        || (claim != null
-            && record.namespace().equals(claim.getNamespace())
-            && record.name().equals(claim.getName()));
+        || volume.name().equals(details.volume())
+        || volume
+            .claim()
+            .filter(claim ->
+                record.namespace().equals(claim.getNamespace())
+                    && record.name().equals(claim.getName()))
+            .isPresent();
   }
 
   /** The names of the volumes and file systems that the MDS has. */
