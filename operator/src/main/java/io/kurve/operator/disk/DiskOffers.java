@@ -1,6 +1,7 @@
 package io.kurve.operator.disk;
 
 import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
+import io.fabric8.kubernetes.api.model.storage.VolumeAttachmentSpec;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
@@ -27,7 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Claims a disk that no cluster has claimed, or says why not (rule 28). */
 final class DiskOffers {
@@ -35,12 +39,15 @@ final class DiskOffers {
   private final Sightings sightings;
   private final DiskSurvey survey;
   private final DiskStatuses statuses;
+  private final StorageNodes storageNodes;
+  private @Nullable Set<String> nodesWithForeignVolumes;
 
   DiskOffers(DiskSurvey survey, DiskStatuses statuses) {
     this.reconciliation = survey.reconciliation();
     this.sightings = survey.sightings();
     this.survey = survey;
     this.statuses = statuses;
+    this.storageNodes = new StorageNodes(survey);
   }
 
   void offer(KurveDisk disk) {
@@ -116,7 +123,7 @@ final class DiskOffers {
     Optional<String> unwanted =
         onClaim || now.store().isPresent()
             ? Optional.empty()
-            : new StorageNodes(survey).objectionTo(disk.getSpec().node());
+            : storageNodes.objectionTo(disk.getSpec().node());
     if (unwanted.isPresent()) {
       statuses.useUpConfirmation(disk);
       leave(disk, Reason.NotSelected, unwanted.get());
@@ -164,6 +171,7 @@ final class DiskOffers {
               ? Finding.not(Reason.Joining, "the disk returns with store " + claim.storeId())
               : Finding.not(
                   Reason.Formatting, "the disk will be formatted as store " + claim.storeId()));
+      storageNodes.countClaimed(disk);
     }
   }
 
@@ -243,12 +251,17 @@ final class DiskOffers {
         });
   }
 
-  /** Read after the agent has answered: an attachment is on record before its device appears. */
+  /** Read after all agents have answered: an attachment is on record before its device appears. */
   private boolean hasForeignVolumes(String node) {
-    return Pages.stream(reconciliation.client().resources(VolumeAttachment.class))
-        .anyMatch(one ->
-            one.getSpec().getNodeName().equals(node)
-                && !one.getSpec().getAttacher().equals(VolumeHandle.CSI_DRIVER));
+    if (nodesWithForeignVolumes == null) {
+      nodesWithForeignVolumes =
+          Pages.stream(reconciliation.client().resources(VolumeAttachment.class))
+              .map(VolumeAttachment::getSpec)
+              .filter(spec -> !spec.getAttacher().equals(VolumeHandle.CSI_DRIVER))
+              .map(VolumeAttachmentSpec::getNodeName)
+              .collect(Collectors.toSet());
+    }
+    return nodesWithForeignVolumes.contains(node);
   }
 
   private Optional<Finding> against(KurveDisk disk, FoundDisk now, String domain) {

@@ -55,6 +55,7 @@ public final class Disks {
   /** By site, of those whose agent has answered. */
   private final Map<String, List<FoundDisk>> found = new TreeMap<>();
 
+  private final Map<String, Pod> agentPods;
   private final List<KurveDisk> objects;
   private final Sightings sightings;
   private final DiskVolumes volumes;
@@ -73,6 +74,7 @@ public final class Disks {
       Set<StoreId> recovering) {
     this.reconciliation = reconciliation;
     Map<String, DiskAgent> agents = reconciliation.agents();
+    this.agentPods = reconciliation.agentPods();
     this.objects = new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
     this.volumes = new DiskVolumes(reconciliation);
     this.sightings = new Sightings(found, objects);
@@ -197,7 +199,7 @@ public final class Disks {
   }
 
   private String nodeOf(String site) {
-    Pod agent = Objects.requireNonNull(reconciliation.agentPods().get(site), site);
+    Pod agent = Objects.requireNonNull(agentPods.get(site), site);
     return agent.getSpec().getNodeName();
   }
 
