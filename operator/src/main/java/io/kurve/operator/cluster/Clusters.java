@@ -1,6 +1,7 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
@@ -36,6 +37,7 @@ import io.kurve.operator.etcd.EtcdVolumes;
 import io.kurve.operator.etcd.MetadataServers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.Quantities;
@@ -464,8 +466,9 @@ public final class Clusters {
     report.find(
         ClusterConditions.HEALTHY,
         Verdicts.healthy(ready, metaservers, fileServers.areFirst(), status, own));
-    report.find(ClusterConditions.KERNELS_SUPPORTED, Kernels.of(reconciliation));
-    registered.ifPresent(known -> DrainLimits.check(reconciliation, own, known, report));
+    List<Node> nodes = Nodes.summaries(context.client(), Map.of());
+    report.find(ClusterConditions.KERNELS_SUPPORTED, Kernels.of(reconciliation, nodes));
+    registered.ifPresent(known -> DrainLimits.check(reconciliation, nodes, own, known, report));
     report.versions = Verdicts.versions(reconciliation);
     report.problems = status.map(Verdicts::problems).orElse(List.of());
     version.ifPresent(known -> {

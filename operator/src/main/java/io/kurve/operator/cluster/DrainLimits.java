@@ -10,7 +10,6 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.CloudProvider;
 import io.kurve.operator.kubernetes.Finding;
-import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.AbsenceTimers;
 import io.kurve.operator.reconcile.DiskOwnership;
@@ -54,6 +53,7 @@ final class DrainLimits {
   /** The condition appears once a node in such a cloud has a disk of its own. */
   static void check(
       Reconciliation reconciliation,
+      List<Node> allNodes,
       List<KurveDisk> own,
       List<DiskInfo> registered,
       Report report) {
@@ -65,7 +65,7 @@ final class DrainLimits {
           .ifPresent(info -> usedBytes.merge(disk.getSpec().node(), info.usedBytes(), Long::sum));
     }
     List<LoadedNode> nodes = new ArrayList<>();
-    for (Node node : Nodes.summaries(reconciliation.client(), Map.of())) {
+    for (Node node : allNodes) {
       String name = Owned.name(node);
       CloudProvider.of(node)
           .filter(cloud -> limitOf(cloud).isPresent() && usedBytes.containsKey(name))

@@ -6,7 +6,6 @@ import io.fabric8.kubernetes.api.model.NodeSystemInfo;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
-import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.reconcile.Reconciliation;
@@ -31,13 +30,13 @@ public final class Kernels {
 
   private Kernels() {}
 
-  static Finding of(Reconciliation reconciliation) {
+  static Finding of(Reconciliation reconciliation, List<Node> nodes) {
     Set<String> hosts =
         reconciliation.owned().of(Pod.class, PodRole.VOLUME_HOST).stream()
             .map(pod -> pod.getSpec().getNodeName())
             .collect(Collectors.toSet());
     Map<String, String> versions = new TreeMap<>();
-    for (Node node : Nodes.summaries(reconciliation.client(), Map.of())) {
+    for (Node node : nodes) {
       if (hosts.contains(Owned.name(node))) {
         Optional.ofNullable(node.getStatus())
             .map(NodeStatus::getNodeInfo)

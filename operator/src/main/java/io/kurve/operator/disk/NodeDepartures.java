@@ -8,6 +8,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.reconcile.AbsenceTimers;
@@ -16,9 +17,11 @@ import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Has the disks of deleted and reinstalled nodes rebuilt, and deletes their KurveDisks (ADR 198).
@@ -31,6 +34,7 @@ final class NodeDepartures {
   private final DiskSurvey survey;
   private final Reconciliation reconciliation;
   private final DepartedDisks departed;
+  private @Nullable Set<String> allNodes;
 
   NodeDepartures(DiskSurvey survey) {
     this.survey = survey;
@@ -112,13 +116,24 @@ final class NodeDepartures {
     }
     Optional<String> machine = machine(disk);
     if (machine.isEmpty()) {
-      return reconciliation.node(disk.getSpec().node()).isEmpty();
+      return !exists(disk.getSpec().node());
     }
     // On the same machine, a missing store may be a loose cable or a folder that is not mounted.
     String recorded = disk.getMetadata().getAnnotations().getOrDefault(MACHINE, machine.get());
     return !recorded.equals(machine.get())
         && survey.sightings().answered(disk)
         && !showsStore(disk);
+  }
+
+  /** One list serves the disks on all nodes of other clusters. */
+  private boolean exists(String node) {
+    if (allNodes == null) {
+      allNodes =
+          Nodes.summaries(reconciliation.client(), Map.of()).stream()
+              .map(Owned::name)
+              .collect(Collectors.toSet());
+    }
+    return allNodes.contains(node);
   }
 
   /** Returns whether the KurveDisk may be deleted. */
