@@ -20,7 +20,9 @@ import io.kurve.operator.rollout.Verdicts;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -55,6 +57,7 @@ final class PodChecks {
   private final Reconciliation reconciliation;
   private final String namespace;
   private final List<Pod> pods;
+  private final Map<Map.Entry<String, String>, List<Pod>> podsByLabel = new HashMap<>();
 
   PodChecks(Reconciliation reconciliation) {
     this.reconciliation = reconciliation;
@@ -63,6 +66,12 @@ final class PodChecks {
         Stream.concat(reconciliation.owned().all(Pod.class).stream(), withoutCluster(Pod.class))
             .filter(pod -> !Pods.hasEnded(pod))
             .toList();
+    for (Pod pod : pods) {
+      pod.getMetadata()
+          .getLabels()
+          .forEach((key, value) ->
+              podsByLabel.computeIfAbsent(Map.entry(key, value), _ -> new ArrayList<>()).add(pod));
+    }
   }
 
   /** Also makes Kubernetes try refused pods again. */
@@ -151,10 +160,16 @@ final class PodChecks {
   }
 
   private Workload workload(HasMetadata object, int wanted, LabelSelector selector) {
+    // Each disk has a workload, so none may search all pods.
+    List<Pod> candidates =
+        selector.getMatchLabels().entrySet().stream()
+            .map(label -> podsByLabel.getOrDefault(label, List.of()))
+            .min(Comparator.comparingInt(List::size))
+            .orElse(pods);
     return new Workload(
         object,
         wanted,
-        pods.stream()
+        candidates.stream()
             .filter(pod ->
                 pod.getMetadata()
                     .getLabels()

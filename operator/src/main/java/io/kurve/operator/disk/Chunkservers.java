@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** A chunkserver for each formatted disk, and the budget that they share (rule 35). */
 public final class Chunkservers {
@@ -122,12 +123,15 @@ public final class Chunkservers {
   public static void removeSpare(
       Reconciliation reconciliation, List<KurveDisk> disks, List<DiskInfo> registered) {
     Owned owned = reconciliation.owned();
-    List<String> wanted =
+    Set<String> wanted =
         disks.stream()
             .filter(disk -> !isEmptiedAfterDrain(reconciliation, disk, registered))
             .map(reconciliation.manifests()::chunkserverName)
-            .toList();
+            .collect(Collectors.toSet());
     for (StatefulSet set : owned.of(StatefulSet.class, PodRole.CHUNKSERVER)) {
+      if (wanted.contains(Owned.name(set))) {
+        continue;
+      }
       StoreId store =
           StoreId.parse(
               Objects.requireNonNull(set.getMetadata().getAnnotations().get("kurve.io/store")));
@@ -142,7 +146,7 @@ public final class Chunkservers {
               && registered.stream()
                   .anyMatch(
                       info -> info.replica().store().isOrSucceeds(store) && info.copysets() > 0);
-      if (!needed && !wanted.contains(Owned.name(set))) {
+      if (!needed) {
         remove(owned, Owned.name(set));
       }
     }
