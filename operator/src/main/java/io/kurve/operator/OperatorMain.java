@@ -27,6 +27,7 @@ import io.kurve.operator.metrics.OperatorMetrics;
 import io.kurve.operator.preflight.PreflightEndpoint;
 import io.kurve.operator.preflight.ProbePods;
 import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.SurveyTimer;
 import io.kurve.operator.volume.Mirrors;
 import io.kurve.operator.volume.UserVolumes;
 import io.kurve.operator.volume.VolumeCache;
@@ -132,6 +133,7 @@ public final class OperatorMain {
     Repeater.start("observing kubelet leases", FAILOVER_PAUSE, leases::observe);
     Failover failover = new Failover(client, InstantSource.system(), leases, clusters::connect);
     OperatorMetrics figures = new OperatorMetrics(InstantSource.system());
+    SurveyTimer inventories = new SurveyTimer(Duration.ZERO);
     LeaderCallbacks leadership =
         new LeaderCallbacks(
             () -> {
@@ -165,7 +167,7 @@ public final class OperatorMain {
                   INVENTORY_PAUSE,
                   () ->
                       ClaimAnnouncements.send(
-                          figures.update(last -> last.refreshed(client, clusters, namespace)),
+                          figures.update(last -> last.refreshed(context, clusters, inventories)),
                           clusters));
             },
             () -> {},

@@ -10,6 +10,8 @@ import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.kubernetes.OptionalKinds;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.SurveyTimer;
 import io.kurve.operator.volume.VolumeNames;
 import java.time.Instant;
 import java.util.HashMap;
@@ -47,8 +49,33 @@ public record Inventory(
     }
   }
 
+  /**
+   * @param timer says when the volumes are read again; the other parts are read every time
+   */
+  public Inventory refreshed(OperatorContext context, Clusters clusters, SurveyTimer timer) {
+    KubernetesClient client = context.client();
+    Instant now = context.clock().instant();
+    boolean due = timer.isDue(now);
+    Inventory next =
+        new Inventory(
+            due ? currentNames(client, clusters) : names,
+            due ? Pages.extract(client.persistentVolumes(), Binding::of) : bindings,
+            OptionalKinds.list(client.resources(KurveSchedule.class)).orElse(List.of()),
+            OptionalKinds.list(
+                    client.resources(KurveRestore.class).inNamespace(context.namespace()))
+                .orElse(List.of())
+                .stream()
+                .filter(restore -> restore.getSpec().standby() != null)
+                .toList());
+    if (due) {
+      timer.surveyed(now, next.bindings().size());
+    }
+    return next;
+  }
+
   /** A cluster whose MDS does not answer keeps its names: alerts need them most then. */
-  public Inventory refreshed(KubernetesClient client, Clusters clusters, String namespace) {
+  private Map<String, Map<String, String>> currentNames(
+      KubernetesClient client, Clusters clusters) {
     Map<String, Map<String, String>> current = new HashMap<>();
     for (KurveCluster cluster : Pages.all(client.resources(KurveCluster.class))) {
       String name = Owned.name(cluster);
@@ -56,14 +83,6 @@ public record Inventory(
           name,
           clusters.open(name).flatMap(VolumeNames::of).orElse(names.getOrDefault(name, Map.of())));
     }
-    return new Inventory(
-        current,
-        Pages.extract(client.persistentVolumes(), Binding::of),
-        OptionalKinds.list(client.resources(KurveSchedule.class)).orElse(List.of()),
-        OptionalKinds.list(client.resources(KurveRestore.class).inNamespace(namespace))
-            .orElse(List.of())
-            .stream()
-            .filter(restore -> restore.getSpec().standby() != null)
-            .toList());
+    return current;
   }
 }
