@@ -2,11 +2,13 @@ package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -22,8 +24,12 @@ record RestoreSlots(List<String> running) {
   private static final String UPDATE = "kurve.io/standby-update";
 
   static RestoreSlots read(OperatorContext context) {
+    return of(RestoreTarget.jobs(context));
+  }
+
+  private static RestoreSlots of(List<Job> jobs) {
     return new RestoreSlots(
-        unfinished(context)
+        unfinished(jobs)
             .filter(job -> !isUpdate(job))
             .map(job -> RestoreTarget.of(job).namespace())
             .toList());
@@ -34,15 +40,32 @@ record RestoreSlots(List<String> running) {
     return job;
   }
 
+  /** Empty if another Job may start for the namespace. */
+  static Optional<String> obstacle(
+      OperatorContext context, ClusterAccess cluster, String namespace) {
+    return check(context, cluster, jobs -> of(jobs).obstacle(namespace));
+  }
+
   /** Empty if another update of a standby may start. */
-  static Optional<String> updateObstacle(OperatorContext context) {
-    return unfinished(context).filter(RestoreSlots::isUpdate).count() >= MAX_UPDATES
+  static Optional<String> updateObstacle(OperatorContext context, ClusterAccess cluster) {
+    return check(context, cluster, RestoreSlots::updateObstacle);
+  }
+
+  /** The Jobs that the pass has listed are enough to wait. Only a start needs a new list. */
+  private static Optional<String> check(
+      OperatorContext context, ClusterAccess cluster, Function<List<Job>, Optional<String>> test) {
+    return test.apply(RestoreTarget.listedJobs(cluster))
+        .or(() -> test.apply(RestoreTarget.jobs(context)));
+  }
+
+  private static Optional<String> updateObstacle(List<Job> jobs) {
+    return unfinished(jobs).filter(RestoreSlots::isUpdate).count() >= MAX_UPDATES
         ? Optional.of("waiting for one of " + MAX_UPDATES + " other updates of a standby to end")
         : Optional.empty();
   }
 
-  private static Stream<Job> unfinished(OperatorContext context) {
-    return RestoreTarget.jobs(context).stream().filter(job -> !Jobs.hasEnded(job));
+  private static Stream<Job> unfinished(List<Job> jobs) {
+    return jobs.stream().filter(job -> !Jobs.hasEnded(job));
   }
 
   private static boolean isUpdate(Job job) {

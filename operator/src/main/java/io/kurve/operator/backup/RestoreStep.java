@@ -215,7 +215,7 @@ final class RestoreStep {
   private void renewLease(BackupSearch search, FoundBackup backup) {
     String name = target.volume() + "-lease";
     Optional<Job> last = cluster.owned().named(Job.class, name);
-    if (last.isEmpty() && RestoreSlots.updateObstacle(context).isEmpty()) {
+    if (last.isEmpty() && RestoreSlots.updateObstacle(context, cluster).isEmpty()) {
       ObjectNode job = search.renewal(cluster, commands(), target.volume(), backup);
       cluster.owned().apply(Job.class, RestoreSlots.markUpdate(target.mark(job, name)));
     }
@@ -398,7 +398,9 @@ final class RestoreStep {
     return isFirstCopy
         ? start(job, copying(backup))
         : start(
-            RestoreSlots.markUpdate(job), copying(backup), RestoreSlots.updateObstacle(context));
+            RestoreSlots.markUpdate(job),
+            copying(backup),
+            RestoreSlots.updateObstacle(context, cluster));
   }
 
   private Outcome bindPromoted(FoundBackup backup) {
@@ -498,7 +500,7 @@ final class RestoreStep {
   }
 
   private Outcome start(ObjectNode job, String activity) {
-    return start(job, activity, RestoreSlots.read(context).obstacle(target.namespace()));
+    return start(job, activity, RestoreSlots.obstacle(context, cluster, target.namespace()));
   }
 
   private Outcome start(ObjectNode job, String activity, Optional<String> wait) {

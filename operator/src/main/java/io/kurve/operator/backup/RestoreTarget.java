@@ -84,6 +84,13 @@ record RestoreTarget(String volume, String namespace, String claim, boolean keep
         context.client().resources(Job.class).inNamespace(context.namespace()).withLabel(VOLUME));
   }
 
+  /** The Jobs of the restores into one cluster, as the pass has listed them. */
+  static List<Job> listedJobs(ClusterAccess cluster) {
+    return cluster.owned().all(Job.class).stream()
+        .filter(job -> !Owned.label(job, VOLUME).isEmpty())
+        .toList();
+  }
+
   /** Lets the operator clean up after the KurveRestore is gone. */
   ObjectNode mark(ObjectNode job, String name) {
     job.withObject("/metadata").put("name", name);

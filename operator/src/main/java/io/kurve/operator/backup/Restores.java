@@ -41,6 +41,9 @@ public final class Restores {
   private final Jobs jobStates;
   private final RestoreLeftovers leftovers;
 
+  /** By name. All restores of a pass share these, and with them one list of a cluster's Jobs. */
+  private final Map<String, Optional<ClusterAccess>> opened = new HashMap<>();
+
   public Restores(OperatorContext context, Clusters clusters, PodLogs logs) {
     this.jobStates = new Jobs(context.client(), logs);
     this.context = context;
@@ -51,8 +54,13 @@ public final class Restores {
 
   /** Only releases the held claims while the definition is missing. */
   public void reconcile() {
-    OptionalKinds.list(client.resources(KurveRestore.class).inAnyNamespace())
-        .ifPresentOrElse(this::reconcile, () -> holdClaims(List.of()));
+    try {
+      OptionalKinds.list(client.resources(KurveRestore.class).inAnyNamespace())
+          .ifPresentOrElse(this::reconcile, () -> holdClaims(List.of()));
+    } finally {
+      opened.values().forEach(cluster -> cluster.ifPresent(ClusterAccess::close));
+      opened.clear();
+    }
   }
 
   private void holdClaims(List<KurveRestore> parents) {
@@ -229,16 +237,13 @@ public final class Restores {
   private void withCluster(
       KurveRestore restore, Consumer<ClusterAccess> work, Consumer<RestoreStep.Outcome> ifMissing) {
     String name = restore.getSpec().cluster();
-    try (ClusterAccess cluster = clusters.access(name).orElse(null)) {
-      if (cluster == null || cluster.isBeingDeleted()) {
-        ifMissing.accept(
-            RestoreStep.Outcome.waiting(
-                "KurveCluster "
-                    + name
-                    + " does not exist or is being deleted — check spec.cluster"));
-      } else {
-        work.accept(cluster);
-      }
+    ClusterAccess cluster = opened.computeIfAbsent(name, clusters::access).orElse(null);
+    if (cluster == null || cluster.isBeingDeleted()) {
+      ifMissing.accept(
+          RestoreStep.Outcome.waiting(
+              "KurveCluster " + name + " does not exist or is being deleted — check spec.cluster"));
+    } else {
+      work.accept(cluster);
     }
   }
 
