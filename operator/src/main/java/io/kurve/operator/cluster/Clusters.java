@@ -133,11 +133,12 @@ public final class Clusters {
         secret.filter(found -> found.id().toString().equals(report.clusterId));
     ClusterId clusterId = ClusterId.parse(id.get());
     ClusterTls tls = new ClusterTls(context, cluster, clusterId);
+    Owned owned = owned(cluster);
     // A wipe needs the disk agents, also after the cluster was off for years.
     own.filter(_ -> tls.hasExpired())
-        .flatMap(found -> tls.prepare(owned(cluster), found.ordersBootstrap()))
+        .flatMap(found -> tls.prepare(owned, found.ordersBootstrap()))
         .ifPresent(refusal -> report.find(ClusterConditions.TLS_UP_TO_DATE, refusal));
-    Reconciliation reconciliation = reconciliation(cluster, clusterId, own, tls);
+    Reconciliation reconciliation = reconciliation(cluster, clusterId, owned, own, tls);
     try (Engine _ = reconciliation.engine()) {
       Teardown teardown = new Teardown(reconciliation);
       Optional<Finding> waits = teardown.attached().or(() -> teardown.step(own, tls));
@@ -175,6 +176,7 @@ public final class Clusters {
                     reconciliation(
                         cluster,
                         secret.id(),
+                        owned(cluster),
                         Optional.of(secret),
                         new ClusterTls(context, cluster, secret.id()))));
   }
@@ -186,7 +188,11 @@ public final class Clusters {
 
   /** Without its Secret no server believes the operator. */
   private Reconciliation reconciliation(
-      KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret, ClusterTls tls) {
+      KurveCluster cluster,
+      ClusterId id,
+      Owned owned,
+      Optional<ClusterSecret> secret,
+      ClusterTls tls) {
     Manifests manifests =
         new Manifests(
             templates,
@@ -210,7 +216,7 @@ public final class Clusters {
         context,
         cluster,
         id,
-        owned(cluster),
+        owned,
         manifests,
         context.engines().apply(contact),
         OnlyNode.NOT_ALONE,
@@ -232,13 +238,14 @@ public final class Clusters {
     } else {
       SpentAnnotations.removeOutdatedMarks(context.client(), cluster);
     }
+    Owned owned = owned(cluster);
     Optional<ClusterSecret> secret =
-        checkMesh(cluster, report)
-            ? new ClusterIdentity(context, cluster, owned(cluster), report).secret()
+        checkMesh(cluster, owned, report)
+            ? new ClusterIdentity(context, cluster, owned, report).secret()
             : Optional.empty();
     if (secret.isPresent()) {
       try {
-        reconcile(cluster, secret.get(), report);
+        reconcile(cluster, owned, secret.get(), report);
       } catch (KubernetesClientException e) {
         if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN && e.getCode() != UNPROCESSABLE) {
           throw e;
@@ -255,9 +262,8 @@ public final class Clusters {
     return report.write();
   }
 
-  private void reconcile(KurveCluster cluster, ClusterSecret secret, Report report) {
+  private void reconcile(KurveCluster cluster, Owned owned, ClusterSecret secret, Report report) {
     ClusterTls tls = new ClusterTls(context, cluster, secret.id());
-    Owned owned = owned(cluster);
     Optional<Finding> refusal = tls.prepare(owned, secret.ordersBootstrap());
     refusal.ifPresent(finding -> report.find(ClusterConditions.TLS_UP_TO_DATE, finding));
     // A cluster that is to start with TLS must not start without.
@@ -265,7 +271,7 @@ public final class Clusters {
       report.find(Condition.READY, refusal.get());
       return;
     }
-    Reconciliation plain = reconciliation(cluster, secret.id(), Optional.of(secret), tls);
+    Reconciliation plain = reconciliation(cluster, secret.id(), owned, Optional.of(secret), tls);
     try (Engine _ = plain.engine()) {
       Reconciliation reconciliation = orderDrains(plain);
       // A new driver would give empty volumes to claims whose records are not reserved yet (rule
@@ -314,7 +320,7 @@ public final class Clusters {
    * Returns false if a new cluster is refused. An existing one still needs its certificates
    * renewed.
    */
-  private boolean checkMesh(KurveCluster cluster, Report report) {
+  private boolean checkMesh(KurveCluster cluster, Owned owned, Report report) {
     Optional<Finding> mismatch = MeshChecks.mismatch(cluster.getSpec(), context.mesh());
     if (mismatch.isPresent() && report.clusterId == null) {
       report.find(Condition.READY, mismatch.get());
@@ -325,7 +331,7 @@ public final class Clusters {
         || report.had(ClusterConditions.MESH_MATCHES)) {
       report.find(
           ClusterConditions.MESH_MATCHES,
-          mismatch.orElseGet(() -> MeshChecks.injection(owned(cluster).all(Pod.class))));
+          mismatch.orElseGet(() -> MeshChecks.injection(owned.all(Pod.class))));
     }
     return true;
   }
