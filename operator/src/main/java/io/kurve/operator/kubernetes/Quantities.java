@@ -18,7 +18,7 @@ public final class Quantities {
 
   /**
    * The size that a KurveVolume can have for a quota or a claim, which may be any number of bytes.
-   * The API server refuses other sizes, and a refusal ends the pass over the whole cluster.
+   * The API server refuses other sizes.
    */
   public static long volumeSize(long bytes) {
     return bytes(of(Math.max(bytes, MEBIBYTE)));

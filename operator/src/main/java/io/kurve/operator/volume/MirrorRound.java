@@ -1,7 +1,5 @@
 package io.kurve.operator.volume;
 
-import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
@@ -10,7 +8,6 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Quantities;
 import io.kurve.operator.pool.PoolName;
 import io.kurve.operator.reconcile.Reconciliation;
-import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,36 +18,36 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One round over the mirrors of one cluster. A change of one volume is written at once. The pool's
  * health and the used space change on all volumes together, and share a limited number of writes.
  */
 final class MirrorRound {
-  private static final Logger LOG = LoggerFactory.getLogger(MirrorRound.class);
   private static final int MAX_BULK_WRITES = 100;
-  private static final int UNPROCESSABLE = 422;
   private static final Pattern NAME =
       Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*");
 
   private final Reconciliation reconciliation;
   private final VolumeSurvey survey;
+  private final MirrorWrites writes;
   private final Map<String, KurveVolume> byName = new HashMap<>();
 
   /** The names that this round has given out. Block volumes come first. */
   private final Set<String> taken = new HashSet<>();
 
-  private final List<String> refusals = new ArrayList<>();
-
   /**
    * @param objects all KurveVolumes, from a cache. They must be read before the volumes, or a
    *     volume that is created in between would be taken for one that is gone.
    */
-  MirrorRound(Reconciliation reconciliation, VolumeSurvey survey, List<KurveVolume> objects) {
+  MirrorRound(
+      Reconciliation reconciliation,
+      VolumeSurvey survey,
+      MirrorWrites writes,
+      List<KurveVolume> objects) {
     this.reconciliation = reconciliation;
     this.survey = survey;
+    this.writes = writes;
     objects.forEach(object -> byName.put(Owned.name(object), object));
   }
 
@@ -67,7 +64,7 @@ final class MirrorRound {
       KurveVolume object = byName.get(name);
       // One that a user has made is kept by its own reconciler.
       if (object == null || isMirror(object)) {
-        attempt(
+        writes.attempt(
             name,
             () -> {
               VolumeStatus status =
@@ -83,28 +80,16 @@ final class MirrorRound {
     }
     byName.forEach((name, object) -> {
       if (isMirror(object) && !taken.contains(name)) {
-        attempt(name, () -> delete(reconciliation.client(), object));
+        writes.delete(object);
       }
     });
     String last = cursor;
     for (VolumeStatus status :
         Stream.concat(after(cursor, health), after(cursor, used)).limit(MAX_BULK_WRITES).toList()) {
       last = Owned.name(status.object());
-      attempt(last, () -> status.write(reconciliation.context()));
-    }
-    if (!refusals.isEmpty()) {
-      LOG.warn(
-          "Kubernetes has refused {} of the KurveVolumes of cluster {} — check its admission policies and the operator's permissions: {}",
-          refusals.size(),
-          reconciliation.name(),
-          refusals.getFirst());
+      writes.attempt(last, () -> status.write(reconciliation.context()));
     }
     return last;
-  }
-
-  /** Fails for a mirror that a user has just taken over. */
-  static void delete(KubernetesClient client, KurveVolume mirror) {
-    client.resource(mirror).lockResourceVersion(mirror.getMetadata().getResourceVersion()).delete();
   }
 
   private static Stream<VolumeStatus> after(String cursor, List<VolumeStatus> statuses) {
@@ -113,21 +98,6 @@ final class MirrorRound {
             Comparator.comparing(
                     (VolumeStatus status) -> Owned.name(status.object()).compareTo(cursor) <= 0)
                 .thenComparing(status -> Owned.name(status.object())));
-  }
-
-  /** Only a failure that is not about this one object ends the round. */
-  private void attempt(String name, Runnable work) {
-    try {
-      work.run();
-    } catch (KubernetesClientException e) {
-      switch (e.getCode()) {
-        case HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND ->
-            LOG.debug("KurveVolume {} has just changed, and is left for the next round", name);
-        case HttpURLConnection.HTTP_BAD_REQUEST, HttpURLConnection.HTTP_FORBIDDEN, UNPROCESSABLE ->
-            refusals.add(String.valueOf(e.getMessage()));
-        default -> throw e;
-      }
-    }
   }
 
   /** A write replaces the parts of its object, which must not happen to an object in the cache. */

@@ -1,5 +1,7 @@
 package io.kurve.operator.volume;
 
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
@@ -18,12 +20,16 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Shows each volume and each shared file system as a KurveVolume. This runs on a thread of its own,
  * so that thousands of writes never hold up the pass over a cluster (ADR 227).
  */
 public final class Mirrors {
+  private static final Logger LOG = LoggerFactory.getLogger(Mirrors.class);
+
   private final OperatorContext context;
   private final Function<String, Optional<Reconciliation>> openCluster;
 
@@ -48,23 +54,30 @@ public final class Mirrors {
         Pages.stream(context.client().resources(KurveCluster.class)).map(Owned::name).toList();
     surveys.keySet().retainAll(clusters);
     cursors.keySet().retainAll(clusters);
+    MirrorWrites writes = new MirrorWrites(context.client());
     for (String name : clusters) {
-      openCluster.apply(name).ifPresent(cluster -> reconcile(cluster, objects));
+      try {
+        openCluster.apply(name).ifPresent(cluster -> reconcile(cluster, writes, objects));
+      } catch (KubernetesClientException | KurveException e) {
+        LOG.warn(
+            "the round over the KurveVolumes of cluster {} failed and will be retried", name, e);
+      }
     }
     // A round may have created these while their cluster was being deleted.
     for (KurveVolume object : objects) {
       String cluster = Owned.label(object, KurveVolume.MIRROR);
       if (!cluster.isEmpty() && !clusters.contains(cluster)) {
-        MirrorRound.delete(context.client(), object);
+        writes.delete(object);
       }
     }
+    writes.logRefusals();
   }
 
   VolumeSurvey surveyOf(Reconciliation cluster) {
     return surveys.computeIfAbsent(cluster.name(), _ -> new VolumeSurvey());
   }
 
-  private void reconcile(Reconciliation cluster, List<KurveVolume> objects) {
+  private void reconcile(Reconciliation cluster, MirrorWrites writes, List<KurveVolume> objects) {
     Optional<List<VolumeView>> volumes;
     try (Engine _ = cluster.engine()) {
       volumes = volumesOf(cluster);
@@ -72,7 +85,7 @@ public final class Mirrors {
     volumes.ifPresent(known ->
         cursors.put(
             cluster.name(),
-            new MirrorRound(cluster, surveyOf(cluster), objects)
+            new MirrorRound(cluster, surveyOf(cluster), writes, objects)
                 .run(known, cursors.getOrDefault(cluster.name(), ""))));
   }
 

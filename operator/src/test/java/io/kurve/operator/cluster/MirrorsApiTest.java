@@ -211,18 +211,34 @@ class MirrorsApiTest extends WorldFixture {
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void theCacheFollowsKubernetesAndTheMirrorsOfADeletedClusterGo() {
     ready();
-    addVolumes(1);
+    addVolumes(2);
     try (VolumeCache cache = new VolumeCache(world.admin)) {
-      await(() -> cache.objects().map(List::size).equals(Optional.of(1)));
+      await(() -> cache.objects().map(List::size).equals(Optional.of(2)));
       List<KurveVolume> cached = cache.objects().orElseThrow();
       assertThat(cached.getFirst().getMetadata().getManagedFields()).isEmpty();
 
       world.patch(KurveCluster.class, world.name, "{'metadata':{'finalizers':null}}");
       world.admin.resource(world.cluster()).delete();
+      String takenOver = Owned.name(cached.getFirst());
+      world.patch(KurveVolume.class, takenOver, "{'metadata':{'labels':null}}");
       world.mirrorRound(cached);
 
-      await(() -> cache.objects().orElseThrow().isEmpty());
+      await(() -> cache.objects().orElseThrow().size() == 1);
+      assertThat(world.volumes()).map(Owned::name).containsExactly(takenOver);
     }
+  }
+
+  @Test
+  void aClusterThatCannotBeOpenedHoldsUpNoOtherWork() {
+    ready();
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %1$s, labels: {%2$s: deleted}}, spec: {pool: deleted, size: 32Mi}}"
+            .formatted(world.name, KurveVolume.MIRROR));
+    world.forbidden = line -> line.contains("/secrets/");
+
+    world.mirrorRound();
+
+    assertThat(world.volumes()).isEmpty();
   }
 
   private static void await(BooleanSupplier condition) {
