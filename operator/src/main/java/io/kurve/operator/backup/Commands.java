@@ -77,6 +77,10 @@ record Commands(BackupLocation location, Optional<String> keySecret) {
     return command(words(kind, "verify", snapshot, location.option()), keySecret);
   }
 
+  Command collectGarbage() {
+    return command(words(BackupKind.VOLUME, "collect", location.option()), Optional.empty());
+  }
+
   Command exportMetadata(ClusterId cluster, int keep) {
     return command(
         List.of(

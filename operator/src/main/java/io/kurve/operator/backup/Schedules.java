@@ -31,12 +31,14 @@ public final class Schedules {
   private final Clusters clusters;
   private final Jobs jobs;
   private final SelectionChecks selections;
+  private final GarbageCollections collections;
 
   public Schedules(OperatorContext context, Clusters clusters, PodLogs logs) {
     this.context = context;
     this.clusters = clusters;
     this.jobs = new Jobs(context.client(), logs);
     this.selections = new SelectionChecks(context);
+    this.collections = new GarbageCollections(context, jobs);
   }
 
   /** Does nothing while the definition is missing. */
@@ -84,6 +86,8 @@ public final class Schedules {
         report,
         () -> timer.apply(commands.map(usable -> usable.exportMetadata(cluster.id(), keep))));
     timer.showMetadataCopies(report);
+    commands.ifPresent(
+        usable -> unlessRefused(report, () -> collections.reconcile(schedule, cluster, usable)));
     backups.recordOutcomes();
     Optional<Instant> run = timer.newestRun().filter(report.lastRun.orElse(Instant.MIN)::isBefore);
     if (run.isPresent() && !snapshots.isRunSyncing()) {

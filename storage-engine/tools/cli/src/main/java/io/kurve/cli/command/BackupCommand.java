@@ -51,6 +51,7 @@ public final class BackupCommand {
         new BackupRestoreCommand(session),
         new BackupPromoteCommand(session),
         new BackupAbandonCommand(session),
+        new BackupCollectCommand(session),
         new BackupMountCommand(session),
         new BackupClaimsCommand(session));
   }
