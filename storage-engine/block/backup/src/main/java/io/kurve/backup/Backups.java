@@ -13,11 +13,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What can be done with backups without a cluster. Only {@link #verify} needs the key. */
 public final class Backups implements StoredBackups {
+  static final Comparator<Backup> BY_ID =
+      Comparator.comparing(Backup::id).thenComparing(backup -> backup.name().toString());
+
   private static final int MAX_SWEEPS = 3;
   private static final Set<Backup.State> PRUNABLE =
       Set.of(Backup.State.COMPLETE, Backup.State.DAMAGED);
@@ -57,13 +62,45 @@ public final class Backups implements StoredBackups {
     this.leases = new Leases(repository);
   }
 
-  /** The backups that have all of the labels, oldest first. */
+  /**
+   * The backups that have all of the labels, oldest first. No other backup stays in memory.
+   *
+   * @param onRead is called for each backup that has been read
+   */
   @Override
-  public List<Backup> list(Optional<String> volume, Map<String, String> labels) {
-    return described(volume).stream()
-        .map(Catalog.Described::backup)
-        .filter(backup -> backup.hasLabels(labels))
-        .toList();
+  public List<Backup> list(Optional<String> volume, Map<String, String> labels, Runnable onRead) {
+    List<Backup> found = new ArrayList<>();
+    forEach(
+        volume.map(Set::of),
+        _ -> true,
+        backup -> {
+          onRead.run();
+          if (backup.hasLabels(labels)) {
+            found.add(backup);
+          }
+        });
+    return found.stream().sorted(BY_ID).toList();
+  }
+
+  /**
+   * Reads backups, a few volumes at a time. Both callbacks run on the caller's thread.
+   *
+   * @param volumes empty for all
+   * @param isWanted decides for each backup that has not ended whether its record is read
+   */
+  void forEach(
+      Optional<Set<String>> volumes, Predicate<Catalog.Entry> isWanted, Consumer<Backup> action) {
+    Consumer<List<Catalog.Entry>> read =
+        entries ->
+            parts
+                .join(
+                    catalog.describe(
+                        entries.stream()
+                            .filter(entry -> !entry.isEnded() && isWanted.test(entry))
+                            .toList()))
+                .forEach(one -> action.accept(one.backup()));
+    volumes.ifPresentOrElse(
+        names -> read.accept(catalog.entries(names)), () -> catalog.forEachBatch(read));
   }
 
   /**
@@ -185,13 +222,7 @@ public final class Backups implements StoredBackups {
         all.stream()
             .filter(one -> !surplus.contains(one))
             .map(Catalog.Described::backup)
-            .flatMap(backup ->
-                backup
-                    .problem()
-                    .map(problem ->
-                        "backup %s (%s) is passed over: %s"
-                            .formatted(backup.name(), backup.id(), problem.text()))
-                    .stream())
+            .flatMap(backup -> passedOverWarning(backup).stream())
             .collect(Collectors.toCollection(ArrayList::new));
     passedOver.addAll(wrongDates);
     List<Catalog.Described> unused = new ArrayList<>();
@@ -202,6 +233,14 @@ public final class Backups implements StoredBackups {
           .ifPresentOrElse(passedOver::add, () -> unused.add(one));
     }
     return markDeleted(unused).withWarnings(passedOver);
+  }
+
+  static Optional<String> passedOverWarning(Backup backup) {
+    return backup
+        .problem()
+        .map(problem ->
+            "backup %s (%s) is passed over: %s"
+                .formatted(backup.name(), backup.id(), problem.text()));
   }
 
   /** The backups that are followed by this many complete ones. */

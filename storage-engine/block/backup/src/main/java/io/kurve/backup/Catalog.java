@@ -79,6 +79,12 @@ final class Catalog {
     return parse(repository.list(folder + volume + "/"));
   }
 
+  List<Entry> entries(Set<String> volumes) {
+    return repository.workers().map(List.copyOf(volumes), this::entries).stream()
+        .flatMap(List::stream)
+        .toList();
+  }
+
   /**
    * Lists the whole catalog in bounded memory. A batch has all entries of the volumes that end in
    * one page of the listing.

@@ -3,7 +3,6 @@ package io.kurve.backup;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.BackupLabelKeys;
-import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.unit.Moment;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,7 +14,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Chooses the backup of each claim that a KurveSchedule has backed up (rules R1 and R3). The
@@ -30,7 +28,7 @@ public final class ClaimBackups {
       return backup.description().orElseThrow();
     }
 
-    private String label(String key) {
+    String label(String key) {
       return description().labels().getOrDefault(key, "");
     }
 
@@ -46,11 +44,15 @@ public final class ClaimBackups {
       return description().source();
     }
 
-    private String schedule() {
+    String schedule() {
       return label(BackupLabelKeys.SCHEDULE);
     }
 
-    private boolean isGrouped() {
+    boolean isOfClaim() {
+      return !namespace().isEmpty() && !claim().isEmpty();
+    }
+
+    boolean isGrouped() {
       return !label(BackupLabelKeys.GROUP_SIZE).isEmpty();
     }
 
@@ -72,7 +74,7 @@ public final class ClaimBackups {
    */
   public record Choice(String namespace, String claim, State state, Optional<Candidate> backup) {}
 
-  private static final Comparator<Candidate> BY_TIME =
+  static final Comparator<Candidate> BY_TIME =
       Comparator.comparing((Candidate one) -> one.source().taken())
           .thenComparing(one -> one.backup().id());
 
@@ -94,11 +96,7 @@ public final class ClaimBackups {
 
   private static List<Choice> choose(List<Candidate> all, Comparator<Candidate> order) {
     List<Choice> choices = new ArrayList<>();
-    by(
-            all.stream()
-                .filter(one -> !one.namespace().isEmpty() && !one.claim().isEmpty())
-                .toList(),
-            Candidate::namespace)
+    by(all.stream().filter(Candidate::isOfClaim).toList(), Candidate::namespace)
         .forEach((namespace, backups) -> {
           requireOne(
               backups,
@@ -139,28 +137,6 @@ public final class ClaimBackups {
     }
     return new Choice(
         namespace, claim, newest.isPresent() ? State.RESTORABLE : State.INCOMPLETE, newest);
-  }
-
-  /**
-   * Says which claims of these namespaces no longer share a file system after a restore.
-   *
-   * @param all of all namespaces, because only the owner's claim has backups
-   */
-  public static List<String> sharingWarnings(List<Candidate> all, NamespacePatterns namespaces) {
-    List<String> warnings = new ArrayList<>();
-    by(all, one -> one.namespace() + "/" + one.claim())
-        .forEach((owner, backups) -> {
-          String label = Collections.max(backups, BY_TIME).label(BackupLabelKeys.SHARED_WITH);
-          List<String> others = List.of(label.split(BackupLabelKeys.CLAIM_SEPARATOR));
-          if (!label.isEmpty()
-              && Stream.concat(Stream.of(owner), others.stream())
-                  .anyMatch(claim -> namespaces.matches(claim.replaceFirst("/.*", "")))) {
-            warnings.add(
-                "a restore does not share the file system of claim %s with %s again — restore %1$s, and write the other PersistentVolumes with its new handle"
-                    .formatted(owner, String.join(", ", others)));
-          }
-        });
-    return warnings;
   }
 
   /** The complete backups, without those whose group lacks a member. */

@@ -62,12 +62,15 @@ final class DataParts implements Backups.Parts {
   /** A backup is as healthy as its worse part, so pruning never counts one without its data. */
   @Override
   public List<Catalog.Described> join(List<Catalog.Described> backups) {
+    Set<String> wanted =
+        backups.stream().flatMap(one -> partId(one.backup()).stream()).collect(Collectors.toSet());
     Map<String, Backup> parts = new HashMap<>();
     data.describe(
             backups.stream()
                 .map(one -> one.entry().name().volume())
                 .distinct()
                 .flatMap(this::finished)
+                .filter(entry -> wanted.contains(entry.id().value()))
                 .toList())
         .forEach(part -> parts.put(part.entry().id().value(), part.backup()));
     return backups.stream()

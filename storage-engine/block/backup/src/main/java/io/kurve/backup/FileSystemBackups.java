@@ -12,6 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -208,8 +211,18 @@ public final class FileSystemBackups implements StoredBackups {
   }
 
   @Override
-  public List<Backup> list(Optional<String> fileSystem, Map<String, String> labels) {
-    return shown(backups.list(fileSystem, labels));
+  public List<Backup> list(
+      Optional<String> fileSystem, Map<String, String> labels, Runnable onRead) {
+    return shown(backups.list(fileSystem, labels, onRead));
+  }
+
+  /** See {@link Backups#forEach}. */
+  void forEach(
+      Optional<Set<String>> fileSystems,
+      Predicate<Catalog.Entry> isWanted,
+      Consumer<Backup> action) {
+    backups.forEach(
+        fileSystems, isWanted, backup -> action.accept(FileSystemLabels.shown(backup, Map.of())));
   }
 
   @Override

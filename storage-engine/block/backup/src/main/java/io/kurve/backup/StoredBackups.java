@@ -7,7 +7,11 @@ import java.util.Optional;
 
 /** The backups of one kind in a bucket. {@link Backups} describes the methods. */
 public sealed interface StoredBackups permits Backups, FileSystemBackups {
-  List<Backup> list(Optional<String> name, Map<String, String> labels);
+  List<Backup> list(Optional<String> name, Map<String, String> labels, Runnable onRead);
+
+  default List<Backup> list(Optional<String> name, Map<String, String> labels) {
+    return list(name, labels, () -> {});
+  }
 
   void requireNoUnknownAfter(String name, BackupId chosen);
 

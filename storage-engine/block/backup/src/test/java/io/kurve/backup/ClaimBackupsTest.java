@@ -50,6 +50,12 @@ final class ClaimBackupsTest {
     return rig.list().stream().map(backup -> new ClaimBackups.Candidate(backup, false)).toList();
   }
 
+  private List<String> sharingWarnings(String namespace) {
+    SharingWarnings sharing = new SharingWarnings(new NamespacePatterns(List.of(namespace)));
+    candidates().forEach(sharing::add);
+    return sharing.warnings();
+  }
+
   private List<String> chosen() {
     return chosen(Optional.empty());
   }
@@ -142,13 +148,11 @@ final class ClaimBackupsTest {
     backUp(1, 1, "files");
 
     for (String namespace : List.of("shop", "reports")) {
-      assertThat(
-              ClaimBackups.sharingWarnings(candidates(), new NamespacePatterns(List.of(namespace))))
+      assertThat(sharingWarnings(namespace))
           .singleElement()
           .asString()
           .contains("shop/files with audit/old, reports/files");
     }
-    assertThat(ClaimBackups.sharingWarnings(candidates(), new NamespacePatterns(List.of("other"))))
-        .isEmpty();
+    assertThat(sharingWarnings("other")).isEmpty();
   }
 }

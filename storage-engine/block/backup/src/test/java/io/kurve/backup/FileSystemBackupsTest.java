@@ -354,6 +354,28 @@ final class FileSystemBackupsTest {
   }
 
   @Test
+  void theCheckOfANeededBackupReadsOnlyItsTwoPartsAndMissesLostData() {
+    for (String name : List.of("a", "b")) {
+      snapshot(name, 5000);
+      create(rig.bucket, name);
+    }
+    String id = backups(rig.bucket).list(Optional.of("fs"), Map.of()).getFirst().id().value();
+    FaultyBucket view = rig.view();
+    ClaimFinder finder =
+        new ClaimFinder(
+            rig.repository(view),
+            new ClaimQuery(List.of("*"), Map.of(), Optional.empty(), Optional.empty(), Set.of(id)),
+            () -> {});
+    ClaimFinder.Extent extent = new ClaimFinder.Extent.Needed(Set.of("fs"));
+
+    assertThat(finder.search(extent, Optional.empty()).missing()).isEmpty();
+    assertThat(view.requests("GET .*")).hasSize(2).allMatch(key -> key.endsWith(".a.manifest"));
+
+    rig.keys(".*/data/catalog/.*[.]a[.]manifest").forEach(key -> rig.put(key, new byte[1]));
+    assertThat(finder.search(extent, Optional.empty()).missing()).containsExactly(id);
+  }
+
+  @Test
   void aCollectionDeletesTheDataOfAnInterruptedBackupAfterAWeek() {
     snapshot("a", 5000);
     FaultyBucket dying = rig.view().at("PUT .*/metadata/.*manifest", FaultyBucket::kill);

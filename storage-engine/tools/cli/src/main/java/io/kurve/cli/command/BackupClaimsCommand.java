@@ -1,29 +1,26 @@
 package io.kurve.cli.command;
 
-import io.kurve.backup.Backup;
-import io.kurve.backup.Backups;
-import io.kurve.backup.Chronology;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.kurve.backup.ClaimBackups;
-import io.kurve.backup.FileSystemBackups;
+import io.kurve.backup.ClaimFinder;
+import io.kurve.backup.ClaimQuery;
 import io.kurve.backup.Repository;
 import io.kurve.backup.RestoreLeases;
-import io.kurve.backup.StoredBackups;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.NamespacePatterns;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.Moment;
 import java.io.IOException;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -81,19 +78,23 @@ final class BackupClaimsCommand implements Callable<Integer> {
 
   /**
    * @param missing the ids in {@code KURVE_NEEDED_BACKUPS} that no complete backup has
+   * @param cursor the next value of {@code KURVE_SEARCH_CURSOR}, if that variable is set
    */
-  record ClaimsView(List<ClaimView> claims, List<String> warnings, List<String> missing) {}
+  record ClaimsView(
+      List<ClaimView> claims,
+      List<String> warnings,
+      List<String> missing,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> cursor) {}
 
   @Override
   public Integer call() throws IOException {
-    NamespacePatterns patterns = new NamespacePatterns(namespaces);
-    Optional<KurveException> invalid = patterns.problem("--namespace");
+    Optional<KurveException> invalid = new NamespacePatterns(namespaces).problem("--namespace");
     if (invalid.isPresent()) {
       throw invalid.get();
     }
     Map<String, String> wanted = labels.labels();
     try (BackupStore store = options.openToRead()) {
-      ClaimsView view = search(store.repository(), patterns, wanted);
+      ClaimsView view = search(store.repository(), wanted);
       if (!options.output.json()) {
         view.warnings().forEach(warning -> session.console().progress("warning: " + warning));
       }
@@ -102,75 +103,41 @@ final class BackupClaimsCommand implements Callable<Integer> {
     return 0;
   }
 
-  private ClaimsView search(
-      Repository repository, NamespacePatterns patterns, Map<String, String> wanted) {
+  /** The operator sets the variables, which an older image ignores. */
+  private ClaimsView search(Repository repository, Map<String, String> wanted) {
     Optional<RestoreLeases> leases =
-        Optional.ofNullable(System.getenv("KURVE_LEASE_HOLDER"))
+        variable("KURVE_LEASE_HOLDER")
             .map(holder ->
                 new RestoreLeases(
                     repository, holder, new TransferProgress(session.console(), "leasing")));
-    Set<String> missing =
-        new TreeSet<>(List.of(System.getenv().getOrDefault("KURVE_NEEDED_BACKUPS", "").split(",")));
-    missing.remove("");
-    List<ClaimBackups.Candidate> all = new ArrayList<>();
-    List<ClaimBackups.Candidate> needed = new ArrayList<>();
-    List<String> problems = new ArrayList<>();
-    for (StoredBackups kind : List.of(new Backups(repository), new FileSystemBackups(repository))) {
-      for (Backup backup : kind.list(Optional.empty(), Map.of())) {
-        ClaimBackups.Candidate candidate =
-            new ClaimBackups.Candidate(backup, kind instanceof FileSystemBackups);
-        if (backup.state() == Backup.State.COMPLETE && missing.remove(backup.id().value())) {
-          needed.add(candidate);
-        }
-        // A backup without a description could be of any claim.
-        if (backup.description().isEmpty()) {
-          problemOf(backup).ifPresent(problems::add);
-        } else if (backup.hasLabels(wanted) && isOfSource(candidate)) {
-          all.add(candidate);
-        }
-      }
-    }
-    // Before the choice, which can fail.
-    leases.ifPresent(own -> own.hold(needed));
-    List<ClaimBackups.Candidate> selected =
-        all.stream().filter(one -> patterns.matches(one.namespace())).toList();
-    List<ClaimBackups.Candidate> inTime = selected.stream().filter(this::isInTime).toList();
-    inTime.forEach(one -> problemOf(one.backup()).ifPresent(problems::add));
-    Chronology chronology =
-        new Chronology(
-            selected.stream().map(ClaimBackups.Candidate::backup).toList(), Instant.now());
-    // A restore's status shows the first warning, and only the number of the others.
-    List<String> warnings =
-        Stream.of(
-                chronology.warnings(),
-                problems,
-                ClaimBackups.sharingWarnings(
-                    all.stream().filter(this::isInTime).toList(), patterns))
-            .flatMap(List::stream)
-            .toList();
-    List<ClaimBackups.Choice> choices =
-        ClaimBackups.choose(inTime, chronology, Optional.ofNullable(asOf));
-    leases.ifPresent(own -> {
-      own.hold(choices.stream().flatMap(choice -> choice.backup().stream()).toList());
-      own.endOthers();
-    });
+    ClaimQuery query =
+        new ClaimQuery(
+            Objects.requireNonNullElse(namespaces, List.of("*")),
+            wanted,
+            Optional.ofNullable(source),
+            Optional.ofNullable(asOf),
+            items(variable("KURVE_NEEDED_BACKUPS").orElse("")));
+    ClaimFinder.Extent extent =
+        variable("KURVE_NEEDED_VOLUMES")
+            .<ClaimFinder.Extent>map(volumes -> new ClaimFinder.Extent.Needed(items(volumes)))
+            .or(() -> variable("KURVE_SEARCH_CURSOR").map(ClaimFinder.Extent.Changes::new))
+            .orElseGet(ClaimFinder.Extent.Everything::new);
+    ClaimFinder.Result result =
+        new ClaimFinder(repository, query, new SearchProgress(session.console()))
+            .search(extent, leases);
     return new ClaimsView(
-        choices.stream().map(ClaimView::of).toList(), warnings, List.copyOf(missing));
+        result.choices().stream().map(ClaimView::of).toList(),
+        result.warnings(),
+        result.missing(),
+        result.cursor());
   }
 
-  private static Optional<String> problemOf(Backup backup) {
-    return backup
-        .problem()
-        .map(problem -> BackupView.of(backup).title() + " is passed over: " + problem.text());
+  private static Optional<String> variable(String name) {
+    return Optional.ofNullable(System.getenv(name));
   }
 
-  private boolean isOfSource(ClaimBackups.Candidate candidate) {
-    return source == null || source.equals(candidate.source().cluster().value());
-  }
-
-  private boolean isInTime(ClaimBackups.Candidate candidate) {
-    return asOf == null
-        || !candidate.source().taken().truncatedTo(ChronoUnit.SECONDS).isAfter(asOf);
+  private static Set<String> items(String list) {
+    return Stream.of(list.split(",")).filter(item -> !item.isEmpty()).collect(Collectors.toSet());
   }
 
   private static String table(List<ClaimView> claims) {

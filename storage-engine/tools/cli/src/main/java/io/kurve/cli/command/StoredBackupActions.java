@@ -28,7 +28,7 @@ record StoredBackupActions(BackupOutput output, Function<Repository, StoredBacku
       throws IOException {
     try (BackupStore store = options.openToRead()) {
       StoredBackups stored = in(store);
-      List<Backup> all = stored.list(name, labels);
+      List<Backup> all = stored.list(name, labels, new SearchProgress(output.console()));
       return output.listed(
           options.output,
           all,

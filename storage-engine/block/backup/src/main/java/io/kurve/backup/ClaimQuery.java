@@ -1,0 +1,69 @@
+package io.kurve.backup;
+
+import io.kurve.backup.ClaimBackups.Candidate;
+import io.kurve.core.metadata.NamespacePatterns;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** What a {@link ClaimFinder} looks for. */
+public final class ClaimQuery {
+  private final List<String> namespaces;
+  private final NamespacePatterns patterns;
+  private final Map<String, String> labels;
+  private final Optional<UUID> cluster;
+  private final Optional<Instant> asOf;
+  private final Set<String> needed;
+
+  /**
+   * @param namespaces names or patterns
+   * @param needed the ids of backups that are checked and leased, whether or not they are chosen
+   */
+  public ClaimQuery(
+      List<String> namespaces,
+      Map<String, String> labels,
+      Optional<UUID> cluster,
+      Optional<Instant> asOf,
+      Set<String> needed) {
+    this.namespaces = List.copyOf(namespaces);
+    this.patterns = new NamespacePatterns(namespaces);
+    this.labels = new TreeMap<>(labels);
+    this.cluster = cluster;
+    this.asOf = asOf;
+    this.needed = Set.copyOf(needed);
+  }
+
+  NamespacePatterns patterns() {
+    return patterns;
+  }
+
+  Optional<Instant> asOf() {
+    return asOf;
+  }
+
+  Set<String> needed() {
+    return needed;
+  }
+
+  boolean isOfSource(Candidate candidate) {
+    return candidate.backup().hasLabels(labels)
+        && cluster.map(candidate.source().cluster().value()::equals).orElse(true);
+  }
+
+  boolean isInTime(Candidate candidate) {
+    return asOf.filter(candidate.source().taken().truncatedTo(ChronoUnit.SECONDS)::isAfter)
+        .isEmpty();
+  }
+
+  /** The same for queries that select the same backups, whatever their times are. */
+  String digest() {
+    return Sha256.hex(
+        List.of(namespaces, labels, cluster).toString().getBytes(StandardCharsets.UTF_8));
+  }
+}

@@ -1,0 +1,316 @@
+package io.kurve.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.backup.ClaimFinder.Extent;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.SnapshotId;
+import io.kurve.core.metadata.BackupLabelKeys;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+/** A standby's searches, which pass over the backups that cannot change their result. */
+final class ClaimFinderTest {
+  private static final int SEEDS = Integer.getInteger("kurve.seeds", 10);
+  private static final List<String> CLAIMS = List.of("data", "wal", "logs");
+
+  private Rig rig = new Rig();
+  private List<String> namespaces = List.of("shop*");
+  private Set<String> needed = Set.of();
+  private String cursor = "";
+  private long lastSnapshot;
+  private int reads;
+
+  private Catalog catalog() {
+    return new Catalog(rig.repository(rig.bucket));
+  }
+
+  private Description start(String volume, Instant taken, Map<String, String> labels) {
+    Description description =
+        new Description(
+            ObjectKind.VERSION,
+            rig.repository(rig.bucket)
+                .newId(catalog().entries(volume).stream().map(Catalog.Entry::id)),
+            new BackupName(volume, "s" + ++lastSnapshot),
+            new Description.Source(rig.cluster.id(), new SnapshotId(lastSnapshot), taken),
+            new Description.Shape(Rig.GIB, 512, false, Optional.empty()),
+            Instant.EPOCH,
+            rig.now,
+            labels,
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+    catalog().start(description);
+    return description;
+  }
+
+  private Description finish(Description upload) {
+    catalog()
+        .finish(
+            entryOf(upload),
+            Manifest.signed(upload, rig.now, 0, RangeTable.EMPTY, Optional.empty()));
+    return upload;
+  }
+
+  private static Catalog.Entry entryOf(Description backup) {
+    return new Catalog.Entry(backup.id(), backup.name(), Set.of());
+  }
+
+  private static Map<String, String> labels(String namespace, String claim) {
+    return new HashMap<>(
+        Map.of(
+            BackupLabelKeys.NAMESPACE, namespace,
+            BackupLabelKeys.CLAIM, claim,
+            BackupLabelKeys.SCHEDULE, "often"));
+  }
+
+  private Description backUp(String volume, String namespace, String claim) {
+    rig.now = rig.now.plus(Duration.ofMinutes(10));
+    return finish(start(volume, rig.now, labels(namespace, claim)));
+  }
+
+  private ClaimQuery query() {
+    return new ClaimQuery(
+        namespaces,
+        Map.of(),
+        Optional.empty(),
+        Optional.of(rig.now.plus(Duration.ofMinutes(15))),
+        needed);
+  }
+
+  private ClaimFinder.Result search(Extent extent) {
+    reads = 0;
+    return new ClaimFinder(rig.repository(rig.bucket), query(), () -> reads++, 0)
+        .search(extent, Optional.empty());
+  }
+
+  private ClaimFinder.Result follow() {
+    ClaimFinder.Result result = search(new Extent.Changes(cursor));
+    cursor = result.cursor().orElse("");
+    return result;
+  }
+
+  private static List<String> chosen(ClaimFinder.Result result) {
+    return result.choices().stream()
+        .map(choice ->
+            "%s/%s %s"
+                .formatted(
+                    choice.namespace(),
+                    choice.claim(),
+                    choice
+                        .backup()
+                        .map(one -> one.backup().name().toString())
+                        .orElse(choice.state().name())))
+        .toList();
+  }
+
+  /** Leaves a cursor for the claim shop/data, beside old backups of another namespace. */
+  private Description followOneClaim() {
+    backUp("other", "audit", "data");
+    backUp("db", "shop", "data");
+    backUp("db", "shop", "data");
+    Description newest = backUp("db", "shop", "data");
+    assertThat(chosen(follow())).containsExactly("shop/data db@s4");
+    return newest;
+  }
+
+  @Test
+  void r3AStandbyFindsANewClaimAtOnceEvenOnAVolumeOfAnotherNamespace() {
+    followOneClaim();
+    backUp("other", "shop-2", "moved");
+    backUp("new", "shop", "new");
+
+    assertThat(chosen(follow()))
+        .as("the claims")
+        .containsExactly("shop/data db@s4", "shop/new new@s6", "shop-2/moved other@s5");
+    assertThat(reads).isEqualTo(3);
+  }
+
+  @Test
+  void aStandbyReadsEverythingWhenItsChosenBackupIsGone() {
+    catalog().markDeleted(entryOf(followOneClaim()));
+
+    assertThat(chosen(follow())).containsExactly("shop/data db@s3");
+  }
+
+  @Test
+  void aStandbyRepeatsTheWarningsOfItsFullSearch() {
+    Map<String, String> shared = labels("audit", "files");
+    shared.put(BackupLabelKeys.SHARED_WITH, "shop/files");
+    finish(start("files", rig.now, shared));
+    backUp("unreadable", "audit", "logs");
+    rig.keys(".*/unreadable/.*").forEach(key -> rig.put(key, new byte[1]));
+    catalog().markDamaged(entryOf(backUp("db", "shop", "data")));
+    backUp("other", "audit", "data");
+    backUp("db", "shop", "data");
+    backUp("db", "shop", "data");
+    List<String> warnings = follow().warnings();
+
+    assertThat(follow().warnings()).hasSize(3).isEqualTo(warnings);
+    assertThat(reads).isEqualTo(5);
+  }
+
+  @Test
+  void aStandbyReadsEverythingOnceAnHour() {
+    followOneClaim();
+    rig.now = rig.now.plus(SearchCursor.MAX_AGE).minusSeconds(1);
+    follow();
+    assertThat(reads).isEqualTo(1);
+
+    rig.now = rig.now.plusSeconds(1);
+    follow();
+    assertThat(reads).isEqualTo(4);
+  }
+
+  @Test
+  void theCursorOfAnotherQueryOrReleaseIsIgnored() {
+    followOneClaim();
+    namespaces = List.of("shop", "audit");
+    assertThat(chosen(follow())).containsExactly("audit/data other@s1", "shop/data db@s4");
+
+    String usable = cursor;
+    for (String other :
+        List.of("2" + usable.substring(1), usable + ",", usable.replace('=', ','))) {
+      cursor = other;
+      follow();
+      assertThat(reads).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void aSmallBucketGivesNoCursor() {
+    followOneClaim();
+
+    assertThat(
+            new ClaimFinder(rig.repository(rig.bucket), query(), () -> {})
+                .search(new Extent.Changes(""), Optional.empty())
+                .cursor())
+        .isEmpty();
+  }
+
+  @Test
+  void aCheckReadsAndLeasesOnlyTheNeededBackups() {
+    Description kept = backUp("db", "shop", "data");
+    Description lost = backUp("db", "shop", "data");
+    backUp("db", "shop", "data");
+    catalog().markDeleted(entryOf(lost));
+    needed = Set.of(kept.id().value(), lost.id().value());
+    FaultyBucket view = rig.view();
+    Repository repository = rig.repository(view);
+
+    ClaimFinder.Result result =
+        new ClaimFinder(repository, query(), () -> {})
+            .search(
+                new Extent.Needed(Set.of("db")),
+                Optional.of(new RestoreLeases(repository, "site", rig.progress)));
+
+    assertThat(result.missing()).containsExactly(lost.id().value());
+    assertThat(view.requests("GET .*")).singleElement().asString().contains(kept.id().value());
+    assertThat(view.requests("LIST .*/catalog/.*")).allMatch(request -> request.endsWith("/db/"));
+    assertThat(rig.keys(".*/leases/.*")).singleElement().asString().contains(kept.id().value());
+  }
+
+  @Test
+  void r3AStandbysSearchEqualsAFullOneAfterRandomHistories() {
+    int shortened = 0;
+    for (int seed = 0; seed < SEEDS; seed++) {
+      rig = new Rig();
+      cursor = "";
+      History history = new History(new Random(seed));
+      for (int step = 0; step < 50; step++) {
+        history.advance();
+        List<Object> full = outcomeOf(() -> search(new Extent.Everything()));
+        int allReads = reads;
+        assertThat(outcomeOf(this::follow)).as("seed %d, step %d", seed, step).isEqualTo(full);
+        shortened += reads < allReads ? 1 : 0;
+      }
+    }
+    assertThat(shortened).as("the searches that read less").isGreaterThan(SEEDS * 15);
+  }
+
+  private static List<Object> outcomeOf(Supplier<ClaimFinder.Result> search) {
+    try {
+      ClaimFinder.Result result = search.get();
+      // Warnings about the backups that are passed over may be an hour late.
+      return List.of(chosen(result), result.missing());
+    } catch (KurveException failure) {
+      return List.of(failure.code());
+    }
+  }
+
+  /** A first site whose claims, volumes, schedules and clock change, and whose uploads are slow. */
+  private final class History {
+    private final Random random;
+    private final List<Description> uploads = new ArrayList<>();
+    private final List<Description> finished = new ArrayList<>();
+    private final Map<String, String> volumes = new HashMap<>();
+    private boolean isGrouped;
+
+    History(Random random) {
+      this.random = random;
+      this.isGrouped = random.nextBoolean();
+    }
+
+    private <T> T any(List<T> items) {
+      return items.get(random.nextInt(items.size()));
+    }
+
+    private boolean rarely(int times) {
+      return random.nextInt(times) == 0;
+    }
+
+    void advance() {
+      rig.now = rig.now.plusSeconds(1 + random.nextInt(400));
+      isGrouped ^= rarely(80);
+      run(any(List.of("shop", "shop", "shop-2", "audit")));
+      for (Description upload : List.copyOf(uploads)) {
+        if (!rarely(3)) {
+          uploads.remove(upload);
+          finished.add(finish(upload));
+        }
+      }
+      if (!finished.isEmpty() && rarely(5)) {
+        Catalog.Entry victim = entryOf(any(finished));
+        if (random.nextBoolean()) {
+          catalog().markDeleted(victim);
+        } else if (rarely(3)) {
+          catalog().markDamaged(victim);
+        }
+        needed = Set.copyOf(List.of(victim.id().value(), any(finished).id().value()));
+      }
+    }
+
+    private void run(String namespace) {
+      List<String> claims = CLAIMS.stream().filter(_ -> !rarely(5)).toList();
+      Instant taken = rig.now.plusSeconds(rarely(60) ? random.nextInt(-4000, 4000) : 0);
+      String schedule = rarely(isGrouped ? 100 : 5) ? "nightly" : "often";
+      for (String claim : claims) {
+        String name = namespace + "-" + claim;
+        if (rarely(20)) {
+          volumes.put(name, "reused-" + random.nextInt(3));
+        }
+        Map<String, String> labels = labels(namespace, claim);
+        labels.put(BackupLabelKeys.SCHEDULE, schedule);
+        if (isGrouped) {
+          labels.put(BackupLabelKeys.GROUP_SIZE, String.valueOf(claims.size()));
+        }
+        if (rarely(20)) {
+          labels.put(BackupLabelKeys.SHARED_WITH, "shop/files");
+        }
+        Description upload = start(volumes.getOrDefault(name, name), taken, labels);
+        if (!rarely(15)) {
+          uploads.add(upload);
+        }
+      }
+    }
+  }
+}
