@@ -34,6 +34,15 @@ final class RecoveryBugs {
               "r3ASecondScheduleOrClusterFailsTheSearch",
               "raise a throwable"),
           new RuleBug(
+              "STANDBY_MISSES_A_NEW_CLAIM",
+              "backup",
+              "SearchCursor",
+              "!backup.id().time().isBefore(since)",
+              "false",
+              "ClaimFinderTest",
+              "r3AStandbyFindsANewClaimAtOnceEvenOnAVolumeOfAnotherNamespace",
+              "the claims"),
+          new RuleBug(
               "CHILD_DELETES_ITS_CLAIM",
               "operator",
               "backup/RestoreTarget",

@@ -20,15 +20,24 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The Job that finds the claims of a restore's namespaces, and leases their backups. A standby
  * repeats the Job twice a minute.
+ *
+ * @param cursors by each standby's uid, what its last search has left for the next one (rule R3).
+ *     They outlive the pass. A lost cursor only costs a full search.
  */
-record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs)
+record ClaimSearch(
+    OperatorContext context,
+    KurveRestore restore,
+    ClusterAccess cluster,
+    Jobs jobs,
+    Map<String, String> cursors)
     implements RestorePorts.Searches {
   /** The status holds each backup's record up to twice, and an object may have about 1.5 MiB. */
   private static final int MAX_RECORD_BYTES = 500 << 10;
@@ -73,12 +82,14 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
   /**
    * @param missing the ids of the needed backups that are deleted or damaged. An older image
    *     reports none.
+   * @param cursor only from a standby's periodic search in a large bucket
    */
   @JsonIgnoreProperties(ignoreUnknown = true)
   record Listing(
       List<Found> claims,
       List<String> warnings,
-      @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missing)
+      @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missing,
+      @Nullable String cursor)
       implements Result {
     Optional<String> warning() {
       return warnings.stream()
@@ -94,11 +105,11 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
   record NoListing(Outcome outcome) implements Result {}
 
   @Override
-  public Result poll(RestoreMode mode, SortedSet<String> needed) {
-    return Outcome.attempt(() -> run(mode, needed), NoListing::new);
+  public Result poll(RestoreMode mode, RestorePlan plan) {
+    return Outcome.attempt(() -> run(mode, plan), NoListing::new);
   }
 
-  private Result run(RestoreMode mode, SortedSet<String> needed) {
+  private Result run(RestoreMode mode, RestorePlan plan) {
     String name =
         switch (mode) {
               case RestoreMode.Searching _, RestoreMode.Restoring _ -> "search-";
@@ -116,21 +127,32 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
       manifest.withObject("/spec").put("activeDeadlineSeconds", MAX_DURATION.toSeconds());
       // Not options, which a cluster's older image would refuse.
       JobManifests.addVariable(manifest, "KURVE_LEASE_HOLDER", restore.getMetadata().getUid());
-      JobManifests.addVariable(manifest, "KURVE_NEEDED_BACKUPS", String.join(",", needed));
+      JobManifests.addVariable(
+          manifest, "KURVE_NEEDED_BACKUPS", String.join(",", plan.neededBackups()));
+      if (cluster.supportsBatches()) {
+        shortcut(mode, plan)
+            .forEach((variable, value) -> JobManifests.addVariable(manifest, variable, value));
+      }
       cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
     }
     if (job.filter(Jobs::hasEnded).isEmpty()) {
       Instant overdue = context.clock().instant().minus(MAX_START_TIME);
+      Optional<Job> slow = job.filter(running -> Jobs.created(running).isBefore(overdue));
       return new NoListing(
-          job.filter(running -> Jobs.created(running).isBefore(overdue))
-              .flatMap(jobs::delay)
+          slow.flatMap(jobs::delay)
               .map(cause -> Outcome.waiting("the search for backups has not started: " + cause))
-              .orElse(Outcome.restoring("looking for backups")));
+              .orElseGet(() ->
+                  Outcome.restoring(
+                      "looking for backups"
+                          + slow.flatMap(jobs::progress).map("; "::concat).orElse(""))));
     }
     Result result =
         Jobs.hasSucceeded(job.get())
             ? parse(jobs.output(job.get()))
             : new NoListing(Outcome.failed(jobs.failure(job.get())));
+    if (result instanceof Listing listing && isPeriodic(mode)) {
+      cursors.put(restore.getMetadata().getUid(), Objects.requireNonNullElse(listing.cursor(), ""));
+    }
     Instant now = context.clock().instant();
     boolean isKept = result instanceof Listing listing && isFinal(listing, mode);
     if (isKept
@@ -139,6 +161,27 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
       cluster.owned().delete(job.get());
     }
     return result;
+  }
+
+  private static boolean isPeriodic(RestoreMode mode) {
+    return mode.equals(new RestoreMode.Following(Optional.empty()));
+  }
+
+  /**
+   * The variables that let a search read less. The searches that decide what a restore or a
+   * promotion binds get none (rule R3).
+   */
+  private Map<String, String> shortcut(RestoreMode mode, RestorePlan plan) {
+    return switch (mode) {
+      case RestoreMode.Searching _ -> Map.of();
+      case RestoreMode.Following _ ->
+          isPeriodic(mode)
+              ? Map.of(
+                  "KURVE_SEARCH_CURSOR", cursors.getOrDefault(restore.getMetadata().getUid(), ""))
+              : Map.of();
+      case RestoreMode.Restoring _, RestoreMode.Promoting _ ->
+          Map.of("KURVE_NEEDED_VOLUMES", String.join(",", plan.neededVolumes()));
+    };
   }
 
   /** Whether the restore can do with this listing, so that only its leases need another search. */
@@ -156,7 +199,7 @@ record ClaimSearch(OperatorContext context, KurveRestore restore, ClusterAccess 
   private Command search(Commands commands, RestoreMode mode) {
     KurveRestore.Spec spec = restore.getSpec();
     Command search = commands.findClaims(spec.source());
-    return mode.equals(new RestoreMode.Following(Optional.empty())) && spec.source().asOf() == null
+    return isPeriodic(mode) && spec.source().asOf() == null
         ? search.with(
             "--as-of="
                 + context

@@ -37,7 +37,7 @@ final class Jobs {
 
   /** As every release prints it. Tenants see the figures, and nothing else of the log. */
   private static final Pattern PROGRESS =
-      Pattern.compile("(?m): ([\\d.]+ \\w+ of [\\d.]+ \\w+ \\(\\d+ %\\))$");
+      Pattern.compile("(?m): ([\\d.]+ \\w+ of [\\d.]+ \\w+ \\(\\d+ %\\)|\\d+ backups read)$");
 
   private final KubernetesClient client;
   private final PodLogs logs;

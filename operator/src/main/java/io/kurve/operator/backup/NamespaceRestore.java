@@ -142,7 +142,7 @@ record NamespaceRestore(
   }
 
   private Decision search(Decision before, Searches searches) {
-    return switch (searches.poll(before.mode(), before.plan().neededBackups())) {
+    return switch (searches.poll(before.mode(), before.plan())) {
       case NoListing(Outcome outcome) -> before.blockedBy(outcome);
       case Listing listing ->
           (listing.claims().isEmpty()
@@ -158,7 +158,7 @@ record NamespaceRestore(
         watchLeftOut(giveUp(before.plan()), before.mode()).startCopies(resources::hasCreated);
     if (plan.needsObjectStore()) {
       // Only for the leases: the backups are chosen.
-      var _ = searches.poll(before.mode(), plan.neededBackups());
+      var _ = searches.poll(before.mode(), plan);
     }
     return before.with(before.mode(), plan);
   }
@@ -197,7 +197,7 @@ record NamespaceRestore(
       // No later search would withdraw the warning, or the step that it names.
       return beginPromotion(observed.warning(Optional.empty()), searches, volumes);
     }
-    return switch (searches.poll(before.mode(), plan.neededBackups())) {
+    return switch (searches.poll(before.mode(), plan)) {
       case NoListing(Outcome outcome) when outcome.phase() != Phase.Restoring ->
           afterFailedSearch(observed, outcome.finding().message());
       case NoListing(Outcome running) ->
@@ -244,7 +244,7 @@ record NamespaceRestore(
             before.mode());
     Optional<Outcome> unchecked = Optional.empty();
     if (plan.needsObjectStore()) {
-      switch (searches.poll(before.mode(), plan.neededBackups())) {
+      switch (searches.poll(before.mode(), plan)) {
         case Listing listing -> plan = plan.recordMissing(listing.missing());
         case NoListing(Outcome outcome) -> unchecked = Optional.of(outcome.withoutFailure());
       }

@@ -84,10 +84,19 @@ record RestorePlan(List<PlannedClaim> claims) {
 
   /** The ids of the backups that must not be pruned. */
   SortedSet<String> neededBackups() {
-    return claims(state -> !(state instanceof Bound)).stream()
-        .flatMap(claim -> Stream.concat(claim.wanted().stream(), claim.applied().stream()))
-        .map(FoundBackup::id)
+    return needed().map(FoundBackup::id).collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** The volumes and file systems of the needed backups. */
+  SortedSet<String> neededVolumes() {
+    return needed()
+        .map(backup -> Commands.ownerOf(backup.name()))
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private Stream<FoundBackup> needed() {
+    return claims(state -> !(state instanceof Bound)).stream()
+        .flatMap(claim -> Stream.concat(claim.wanted().stream(), claim.applied().stream()));
   }
 
   /** Whether a claim has yet to be copied from the object store. */

@@ -8,7 +8,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.function.Function;
 
 /**
@@ -104,8 +103,8 @@ final class RestorePorts {
      * Starts a search if one is due, and returns the state of the current one. A promotion gets
      * only searches that began after its request, and then after its start.
      *
-     * @param needed the ids of the backups that a new search leases, besides those that it chooses
+     * @param plan a new search leases its needed backups, besides those that it chooses
      */
-    ClaimSearch.Result poll(RestoreMode mode, SortedSet<String> needed);
+    ClaimSearch.Result poll(RestoreMode mode, RestorePlan plan);
   }
 }

@@ -193,7 +193,7 @@ final class RestoreStep {
       return start(target.mark(search.job(cluster, commands(), target.volume()), name), looking);
     }
     if (!Jobs.hasSucceeded(job.get())) {
-      return unfinished(job.get(), looking);
+      return unfinished(job.get(), looking + jobs.progress(job.get()).map("; "::concat).orElse(""));
     }
     Optional<List<FoundBackup>> found = search.results(jobs, job.get());
     if (found.isEmpty()) {

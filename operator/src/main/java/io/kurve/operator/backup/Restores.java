@@ -40,6 +40,7 @@ public final class Restores {
   private final Clusters clusters;
   private final Jobs jobStates;
   private final RestoreLeftovers leftovers;
+  private final Map<String, String> searchCursors = new HashMap<>();
 
   /** By name. All restores of a pass share these, and with them one list of a cluster's Jobs. */
   private final Map<String, Optional<ClusterAccess>> opened = new HashMap<>();
@@ -88,6 +89,7 @@ public final class Restores {
         }
       }
     }
+    searchCursors.keySet().retainAll(parents.keySet());
     holdClaims(parents.values().stream().filter(this::isOfAdministrator).toList());
     RestoreSlots slots = RestoreSlots.read(context);
     ofClaims.stream()
@@ -196,7 +198,7 @@ public final class Restores {
         restore,
         cluster -> {
           pass.advance(
-              new ClaimSearch(context, restore, cluster, jobStates),
+              new ClaimSearch(context, restore, cluster, jobStates, searchCursors),
               new StandbyVolumes(restore, cluster, children, jobStates, pass.now()));
           if (!isActive(restore)) {
             cluster.owned().all(Job.class).stream()

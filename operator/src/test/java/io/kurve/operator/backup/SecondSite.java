@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -404,7 +403,7 @@ final class SecondSite
   }
 
   @Override
-  public ClaimSearch.Result poll(RestoreMode mode, SortedSet<String> needed) {
+  public ClaimSearch.Result poll(RestoreMode mode, RestorePlan plan) {
     String purpose =
         switch (mode) {
           case RestoreMode.Searching _, RestoreMode.Restoring _ -> "search";
@@ -412,7 +411,7 @@ final class SecondSite
           case RestoreMode.Promoting _ -> "check";
         };
     if (search == null || !search.purpose().equals(purpose)) {
-      change(() -> search = new SearchJob(purpose, needed, null));
+      change(() -> search = new SearchJob(purpose, plan.neededBackups(), null));
     }
     return Optional.ofNullable(search)
         .map(SearchJob::result)
@@ -431,7 +430,10 @@ final class SecondSite
       found.forEach(one -> one.chosen().map(FoundBackup::id).ifPresent(first.leases::add));
       result =
           new ClaimSearch.Listing(
-              found, List.of(), search.needed().stream().filter(id -> !first.has(id)).toList());
+              found,
+              List.of(),
+              search.needed().stream().filter(id -> !first.has(id)).toList(),
+              null);
     }
     search = new SearchJob(search.purpose(), search.needed(), result);
   }

@@ -14,7 +14,9 @@ import io.kurve.core.metadata.StandbyPoint;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.backup.Restores;
 import io.kurve.operator.reconcile.Secrets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -468,6 +470,7 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     patch(restore(world.name), "{'spec':{'promote':'Now'}}");
     passes();
     assertThat(readyMessage(Phase.Restoring)).contains("when that claim's backup is found");
+    assertThat(shortcutsOf("check-")).containsExactly("KURVE_NEEDED_VOLUMES=data,files");
     find("'files1'", group);
     assertThat(readyMessage(Phase.Waiting)).contains("files@1", "deleted or damaged");
     assertThat(jobs()).noneMatch(job -> arguments(job).contains("promote"));
@@ -475,6 +478,52 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     find("", group);
     finishPromotionOfData();
     assertThat(arguments(copyOf("files@1"))).startsWith("fs", "backup", "restore");
+  }
+
+  private List<String> shortcutsOf(String prefix) {
+    Job search =
+        jobs().stream()
+            .filter(job -> job.getMetadata().getName().startsWith(prefix))
+            .findFirst()
+            .orElseThrow();
+    return podOf(search).getContainers().getFirst().getEnv().stream()
+        .filter(one -> one.getName().matches("KURVE_(SEARCH_CURSOR|NEEDED_VOLUMES)"))
+        .map(one -> one.getName() + "=" + Objects.requireNonNullElse(one.getValue(), ""))
+        .toList();
+  }
+
+  @Test
+  void r3OnlyAStandbysPeriodicSearchGetsTheCursor() {
+    create(world.name, "source: {namespaces: ['*']}, standby: {}");
+    assertThat(shortcutsOf("search-")).containsExactly("KURVE_SEARCH_CURSOR=");
+    findGroup(1);
+    world.podLog = world.podLog.replace("\"missing\"", "\"cursor\":\"c1\",\"missing\"");
+    Restores operator = world.restores();
+    operator.reconcile();
+    world
+        .admin
+        .resource(job("claims"))
+        .withPropagationPolicy(DeletionPropagation.BACKGROUND)
+        .delete();
+    operator.reconcile();
+    assertThat(shortcutsOf("search-")).containsExactly("KURVE_SEARCH_CURSOR=c1");
+
+    patch(restore(world.name), "{'spec':{'promote':'Newest'}}");
+    operator.reconcile();
+    assertThat(shortcutsOf("last-search-")).isEmpty();
+  }
+
+  @Test
+  void aLongSearchShowsItsProgress() {
+    create(world.name, "source: {namespaces: ['*']}");
+    assertThat(shortcutsOf("search-")).isEmpty();
+    runPod(
+        job("claims"), "phase: Running, containerStatuses: [{name: kurve, state: {running: {}}}]");
+    world.podLog = "searching: 2000 backups read\nsearching: 4000 backups read\n";
+    world.later = Duration.ofMinutes(2);
+    passes();
+
+    assertThat(readyMessage(Phase.Restoring)).contains("looking for backups; 4000 backups read");
   }
 
   @Test

@@ -314,6 +314,11 @@ final class World implements AutoCloseable {
     mirrors.reconcile(cached);
   }
 
+  /** Unlike {@link #backupPass}, it remembers what an operator remembers between passes. */
+  Restores restores() {
+    return new Restores(context, clusters, (_, _, _) -> podLog);
+  }
+
   /** One pass over all schedules, and one over all restores. */
   void backupPass() {
     // A pass logs a failed request and goes on, so a death must be looked for.
@@ -322,7 +327,7 @@ final class World implements AutoCloseable {
       died =
           surviving(_ -> {
             new Schedules(context, clusters, (_, _, _) -> podLog).reconcile();
-            new Restores(context, clusters, (_, _, _) -> podLog).reconcile();
+            restores().reconcile();
             return dead;
           });
     } while (died);
