@@ -24,6 +24,7 @@ final class FaultyBucket implements InspectableStore {
   private Consumer<String> before = _ -> {};
   private UnaryOperator<Listed> listing = UnaryOperator.identity();
   private int pageKeys = Integer.MAX_VALUE;
+  private boolean isRecording = true;
 
   FaultyBucket(InspectableStore bucket) {
     this.bucket = bucket;
@@ -81,6 +82,12 @@ final class FaultyBucket implements InspectableStore {
     return this;
   }
 
+  /** For a test that measures memory. */
+  FaultyBucket withoutRecord() {
+    isRecording = false;
+    return this;
+  }
+
   List<String> requests(String pattern) {
     return requests.stream().filter(request -> request.matches(pattern)).toList();
   }
@@ -92,7 +99,9 @@ final class FaultyBucket implements InspectableStore {
 
   private void admit(String request) {
     before.accept(request);
-    requests.add(request);
+    if (isRecording) {
+      requests.add(request);
+    }
   }
 
   @Override
