@@ -16,6 +16,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A volume's snapshot as the source of a backup.
@@ -64,7 +65,12 @@ record SnapshotSource(
   }
 
   private Optional<Volume> volume() {
-    return await(cluster.volumes().list()).stream()
+    return own(VolumeLookup.active(cluster, snapshot.volumeName()).stream())
+        .or(() -> own(await(cluster.volumes().list()).stream()));
+  }
+
+  private Optional<Volume> own(Stream<VolumeAdmin.VolumeUse> volumes) {
+    return volumes
         .map(VolumeAdmin.VolumeUse::volume)
         .filter(volume -> volume.id().equals(snapshot.volume()))
         .findFirst();
@@ -105,7 +111,7 @@ record SnapshotSource(
 
   <T> T withReader(BackupId run, Function<BlockVolume, T> work) {
     Volume created = await(cluster.snapshots().createReader("backup-" + run, snapshot.id()));
-    try (TemporaryVolume reader = new TemporaryVolume(cluster, created)) {
+    try (TemporaryVolume reader = TemporaryVolume.ofReader(cluster, created)) {
       return work.apply(reader.open());
     }
   }

@@ -104,6 +104,13 @@ public final class StandbyRestorer {
   }
 
   private Optional<VolumeAdmin.VolumeUse> find() {
+    // Only a first copy or a refusal needs the listing, which shows all names at one instant.
+    return VolumeLookup.active(cluster, standbyName)
+        .filter(_ -> VolumeLookup.active(cluster, request.name()).isEmpty())
+        .or(this::findInListing);
+  }
+
+  private Optional<VolumeAdmin.VolumeUse> findInListing() {
     List<VolumeAdmin.VolumeUse> all = await(cluster.volumes().list());
     if (StandbyVolume.active(all, request.name()).isPresent()) {
       throw new KurveException(

@@ -79,7 +79,7 @@ final class StandbyVolume implements AutoCloseable {
    */
   private List<Attachment> otherWriters() {
     List<Attachment> all =
-        active(await(cluster.volumes().list()), record.name())
+        VolumeLookup.active(cluster, record.name())
             .map(VolumeAdmin.VolumeUse::attachments)
             .orElse(List.of());
     if (all.stream()

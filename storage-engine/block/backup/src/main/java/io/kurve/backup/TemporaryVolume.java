@@ -24,12 +24,23 @@ final class TemporaryVolume implements AutoCloseable {
 
   private final ClusterAccess cluster;
   private final Volume created;
+  private final boolean canBeRenamed;
   private @Nullable BlockVolume opened;
   private boolean kept;
 
   TemporaryVolume(ClusterAccess cluster, Volume created) {
+    this(cluster, created, true);
+  }
+
+  private TemporaryVolume(ClusterAccess cluster, Volume created, boolean canBeRenamed) {
     this.cluster = cluster;
     this.created = created;
+    this.canBeRenamed = canBeRenamed;
+  }
+
+  /** For the reader of a snapshot, which never becomes a user's volume. */
+  static TemporaryVolume ofReader(ClusterAccess cluster, Volume reader) {
+    return new TemporaryVolume(cluster, reader, false);
   }
 
   BlockVolume open() {
@@ -86,12 +97,15 @@ final class TemporaryVolume implements AutoCloseable {
   public void close() {
     detach();
     // After an unknown outcome of the renaming, the volume may be the user's already.
-    if (!kept
-        && await(cluster.volumes().list()).stream()
-            .map(VolumeAdmin.VolumeUse::volume)
-            .noneMatch(volume ->
-                volume.id().equals(created.id()) && !volume.name().equals(created.name()))) {
+    if (!kept && !(canBeRenamed && isRenamed())) {
       await(cluster.volumes().delete(created.id(), Optional.of(Duration.ZERO)));
     }
+  }
+
+  private boolean isRenamed() {
+    return await(cluster.volumes().list()).stream()
+        .map(VolumeAdmin.VolumeUse::volume)
+        .anyMatch(
+            volume -> volume.id().equals(created.id()) && !volume.name().equals(created.name()));
   }
 }

@@ -418,7 +418,14 @@ final class MemoryCluster implements ClusterAccess {
 
     @Override
     public CompletionStage<VolumeUse> info(String name) {
-      throw new UnsupportedOperationException();
+      return call(
+          "info",
+          () -> {
+            refuseIf(active(name).isEmpty(), ErrorCode.NOT_FOUND);
+            MemoryVolume volume = active(name).orElseThrow();
+            return new VolumeUse(
+                volume.record, attachments(volume), Optional.empty(), Optional.empty());
+          });
     }
 
     @Override
