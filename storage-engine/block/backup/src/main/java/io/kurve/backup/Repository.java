@@ -26,6 +26,7 @@ public final class Repository {
   private final Executor threads;
   private final InstantSource clock;
   private final RandomGenerator random;
+  private final int maxPacks;
 
   /**
    * @param prefix the bucket's prefix: empty, or ending in a slash
@@ -38,7 +39,7 @@ public final class Repository {
       Executor threads,
       InstantSource clock,
       RandomGenerator random) {
-    this(store, prefix, FOLDER, threads, clock, random);
+    this(store, prefix, FOLDER, threads, clock, random, Workers.MAX_PACKS);
   }
 
   private Repository(
@@ -47,7 +48,9 @@ public final class Repository {
       String folder,
       Executor threads,
       InstantSource clock,
-      RandomGenerator random) {
+      RandomGenerator random,
+      int maxPacks) {
+    this.maxPacks = maxPacks;
     this.store = store;
     this.prefix = prefix;
     this.root = prefix + folder;
@@ -58,7 +61,13 @@ public final class Repository {
 
   /** Another folder under the bucket's prefix. */
   Repository at(String folder) {
-    return new Repository(store, prefix, folder, threads, clock, random);
+    return new Repository(store, prefix, folder, threads, clock, random, maxPacks);
+  }
+
+  /** The same folder, for a transfer with this many packs in transit. */
+  Repository withMaxPacks(int packs) {
+    return new Repository(
+        store, prefix, root.substring(prefix.length()), threads, clock, random, packs);
   }
 
   void deleteAllBut(String kept) {
@@ -84,7 +93,7 @@ public final class Repository {
   }
 
   Workers workers() {
-    return new Workers(threads);
+    return new Workers(threads, maxPacks);
   }
 
   Instant now() {

@@ -26,11 +26,16 @@ final class Workers {
   static final int MAX_PACKS = 6;
 
   private final Executor threads;
-  private final Semaphore buffers = new Semaphore(MAX_PACKS);
+  private final Semaphore buffers;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   Workers(Executor threads) {
+    this(threads, MAX_PACKS);
+  }
+
+  Workers(Executor threads, int maxPacks) {
     this.threads = threads;
+    this.buffers = new Semaphore(maxPacks);
   }
 
   /** Returns or throws only when no action runs any more. */
@@ -92,7 +97,7 @@ final class Workers {
     }
   }
 
-  /** Bounds the memory of nested loops: at most {@link #MAX_PACKS} of these run at once. */
+  /** Bounds the memory of nested loops: each of these takes one of the packs. */
   <R> R withBuffer(Supplier<R> work) {
     buffers.acquireUninterruptibly();
     try {

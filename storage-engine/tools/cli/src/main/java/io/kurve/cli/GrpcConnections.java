@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +54,7 @@ final class GrpcConnections implements Connections {
   /** Less than most commands wait for a call, so that the error names the unresponsive MDS. */
   private static final Duration MAX_CALL_TIMEOUT = Duration.ofSeconds(28);
 
-  private final Map<ClusterFile, GrpcCluster> clusters = new HashMap<>();
+  private final Map<ClusterFile, GrpcCluster> clusters = new ConcurrentHashMap<>();
   private final long startedAtNanos;
 
   GrpcConnections() {

@@ -2,6 +2,7 @@ package io.kurve.cli;
 
 import io.kurve.admin.ClusterFile;
 import io.kurve.admin.Connections;
+import io.kurve.cli.command.BackupBatchCommand;
 import io.kurve.cli.command.BackupCommand;
 import io.kurve.cli.command.BatchCommand;
 import io.kurve.cli.command.BenchCommand;
@@ -40,6 +41,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -104,12 +106,22 @@ public final class KurveCli {
     CommandLine line = new CommandLine(command);
     if (command instanceof FsCommand fs) {
       fs.subcommands().forEach(line::addSubcommand);
+      Objects.requireNonNull(line.getSubcommands().get("backup")).addSubcommand(batch(session));
     } else if (command instanceof BackupCommand backup) {
       backup.subcommands().forEach(line::addSubcommand);
+      line.addSubcommand(batch(session));
     } else if (command instanceof ClusterCommand) {
       line.addSubcommand(new MakeCertificatesCommand(session));
     }
     return line;
+  }
+
+  /** The commands of a batch share the connections to the MDS. */
+  private static BackupBatchCommand batch(Session session) {
+    return new BackupBatchCommand(
+        session.console(),
+        (console, words) ->
+            commandLine(new Session(console, session.connections()), words).execute(words));
   }
 
   /** With only the command that the words name, if any: picocli is slow to read all. */

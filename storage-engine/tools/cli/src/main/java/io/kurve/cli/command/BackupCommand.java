@@ -115,6 +115,17 @@ public final class BackupCommand {
     Duration age = Duration.ZERO;
   }
 
+  /** Which garbage a prune collects. */
+  static final class SweepOptions {
+    @Mixin AbandonOption abandon = new AbandonOption();
+
+    @Option(
+        names = "--own-garbage",
+        hidden = true,
+        description = "collect only the garbage of the named volume or file system")
+    boolean isOwnOnly;
+  }
+
   @Command(
       name = "create",
       description = {
@@ -126,6 +137,7 @@ public final class BackupCommand {
       @Parameters(paramLabel = SnapshotName.LABEL, description = "an existing snapshot")
           String snapshot,
       @Option(names = "--full", description = "share no objects with earlier backups") boolean full,
+      @Mixin SmallOption small,
       @Mixin LabelOptions labels,
       @Mixin EncryptionOption key,
       @Mixin BackupOptions options)
@@ -136,7 +148,9 @@ public final class BackupCommand {
     try (BackupStore store = options.openToChange();
         Connections.BackupClient cluster = connect(options)) {
       TransferProgress progress = output.progress("backing up " + snapshot);
-      Backup backup = new BackupCreator(store.repository(), cluster).create(request, progress);
+      Backup backup =
+          new BackupCreator(small.limit(store.repository()), cluster)
+              .create(request, small.limit(progress));
       return output.created(options.output, store, backup, progress);
     }
   }
@@ -201,10 +215,10 @@ public final class BackupCommand {
               description = "the number of backups that each volume keeps")
           int keep,
       @Mixin LabelOptions labels,
-      @Mixin AbandonOption abandon,
+      @Mixin SweepOptions sweep,
       @Mixin BackupOptions options)
       throws IOException {
-    return stored.prune(options, checkedName("volume", volume), labels.labels(), keep, abandon.age);
+    return stored.prune(options, checkedName("volume", volume), labels.labels(), keep, sweep);
   }
 
   /**

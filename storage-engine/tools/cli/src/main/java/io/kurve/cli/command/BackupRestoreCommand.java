@@ -47,6 +47,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
           "the number of applied backups that the standby keeps as snapshots; the members of a group need at least 2 (default: all, and at 255 the command fails)")
   @Nullable Integer keep;
 
+  @Mixin SmallOption small = new SmallOption();
   @Mixin PoolOption pool = new PoolOption();
   @Mixin RestoreEncryptionOptions encryption = new RestoreEncryptionOptions();
   @Mixin EncryptionOption key = new EncryptionOption();
@@ -79,11 +80,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
       BackupRestorer.Restored restored =
           standby
               ? new StandbyRestorer(
-                      store.repository(),
+                      small.limit(store.repository()),
                       connection.cluster(),
                       Stages.await(session.servers(options.cluster).pools().listPools()),
                       request,
-                      progress)
+                      small.limit(progress))
                   .run()
               : new BackupRestorer(store.repository(), connection.cluster())
                   .restore(selection, name, target, request.key(), choice, progress);

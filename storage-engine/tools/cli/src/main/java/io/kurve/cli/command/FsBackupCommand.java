@@ -215,10 +215,10 @@ final class FsBackupCommand {
               description = "the number of backups that each file system keeps")
           int keep,
       @Mixin BackupCommand.LabelOptions labels,
-      @Mixin BackupCommand.AbandonOption abandon,
+      @Mixin BackupCommand.SweepOptions sweep,
       @Mixin BackupOptions options)
       throws IOException {
-    return stored.prune(options, fileSystemName(name), labels.labels(), keep, abandon.age);
+    return stored.prune(options, fileSystemName(name), labels.labels(), keep, sweep);
   }
 
   static BackupName backupName(String text) {

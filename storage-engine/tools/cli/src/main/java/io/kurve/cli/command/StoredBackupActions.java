@@ -76,13 +76,15 @@ record StoredBackupActions(BackupOutput output, Function<Repository, StoredBacku
       Optional<String> name,
       Map<String, String> labels,
       int keep,
-      Duration abandonAfter)
+      BackupCommand.SweepOptions sweep)
       throws IOException {
     try (BackupStore store = options.openToChange()) {
       return output.deleted(
           options.output,
           store,
-          in(store).prune(name, labels, keep, abandonAfter),
+          name.isPresent() && sweep.isOwnOnly
+              ? in(store).pruneOnly(name.get(), labels, keep)
+              : in(store).prune(name, labels, keep, sweep.abandon.age),
           "no backup needs to be deleted");
     }
   }

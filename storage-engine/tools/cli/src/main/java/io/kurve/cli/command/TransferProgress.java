@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 
 /** Prints a transfer's progress: at its start, at its end, and every two seconds in between. */
 final class TransferProgress implements Progress {
@@ -16,7 +14,6 @@ final class TransferProgress implements Progress {
 
   private final Console console;
   private final String activity;
-  private final List<String> warnings = new ArrayList<>();
   private long printedAtNanos;
   private long printedBytes = -1;
 
@@ -57,14 +54,13 @@ final class TransferProgress implements Progress {
 
   @Override
   public synchronized void warn(String warning) {
-    warnings.add(warning);
-    console.progress("warning: " + warning);
+    console.warn(warning);
   }
 
   /** Writes one warning per line. A failure to do so does not fail the finished transfer. */
   synchronized void saveWarnings(Path file) {
     try {
-      Files.write(file, warnings);
+      Files.write(file, console.warnings());
     } catch (IOException e) {
       warn("the warnings cannot be written to " + file + ": " + e.getMessage());
     }

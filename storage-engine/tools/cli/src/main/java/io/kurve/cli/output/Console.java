@@ -10,6 +10,9 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
 import java.io.PrintStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
@@ -28,7 +31,9 @@ public final class Console {
           .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
 
   private volatile ShownCommands commands = new ShownCommands("kurve");
-  private boolean printed;
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
+  private volatile boolean printed;
+  private Optional<KurveException> lastFailure = Optional.empty();
 
   record ErrorView(ErrorCode code, String text, String cure) {}
 
@@ -53,6 +58,20 @@ public final class Console {
     err.flush();
   }
 
+  /** Prints a problem that does not stop the command. */
+  public void warn(String warning) {
+    warnings.add(warning);
+    progress("warning: " + warning);
+  }
+
+  public List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  public Optional<KurveException> lastFailure() {
+    return lastFailure;
+  }
+
   /** Records become objects with names_like_this. */
   public void result(boolean asJson, Object value, Supplier<String> text) {
     if (asJson) {
@@ -72,6 +91,7 @@ public final class Console {
    */
   public int failure(boolean asJson, KurveException e) {
     int exit = ExitCode.of(e.code()).number();
+    lastFailure = Optional.of(e);
     progress("kurve: " + e.oneLine());
     if (asJson && !printed) {
       ErrorView error = new ErrorView(e.code(), commands.in(e.text()), commands.in(e.cure()));
