@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The command lines of schedules and restores, for one object store. */
 record Commands(BackupLocation location, Optional<String> keySecret) {
+  /** The option of a backup or a restore that shares its batch with others. */
+  static final String SMALL = "--small";
 
   /**
    * @throws KurveException if the key is missing
@@ -73,8 +75,17 @@ record Commands(BackupLocation location, Optional<String> keySecret) {
         "--keep=" + keep);
   }
 
+  /** Makes a prune leave the rest of the bucket to the daily collection. */
+  static Command narrow(List<String> prune) {
+    return new Command(prune).with("--own-garbage");
+  }
+
   Command verify(BackupKind kind, String snapshot) {
     return command(words(kind, "verify", snapshot, location.option()), keySecret);
+  }
+
+  static List<String> batch(BackupKind kind) {
+    return words(kind, "batch");
   }
 
   Command collectGarbage() {

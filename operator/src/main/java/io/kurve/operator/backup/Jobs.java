@@ -1,6 +1,9 @@
 package io.kurve.operator.backup;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -11,6 +14,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kurve.core.failure.ExitCode;
+import io.kurve.core.metadata.BatchTask;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
@@ -37,7 +41,12 @@ final class Jobs {
 
   /** As every release prints it. Tenants see the figures, and nothing else of the log. */
   private static final Pattern PROGRESS =
-      Pattern.compile("(?m): ([\\d.]+ \\w+ of [\\d.]+ \\w+ \\(\\d+ %\\)|\\d+ backups read)$");
+      Pattern.compile(
+          "(?m)^(verifying )?.*: ([\\d.]+ \\w+ of [\\d.]+ \\w+ \\(\\d+ %\\)|\\d+ backups read)$");
+
+  /** A later image may add keys to a task's line. */
+  private static final ObjectMapper JSON =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
   private final KubernetesClient client;
   private final PodLogs logs;
@@ -53,6 +62,17 @@ final class Jobs {
 
   static boolean hasEnded(Job job) {
     return hasSucceeded(job) || condition(job, "Failed").isPresent();
+  }
+
+  /** When Kubernetes gave up on the Job, which ends only once its pods are gone. */
+  static Optional<Instant> failingSince(Job job) {
+    return condition(job, "FailureTarget")
+        .map(JobCondition::getLastTransitionTime)
+        .map(Instant::parse);
+  }
+
+  static boolean isSuspended(Job job) {
+    return Boolean.TRUE.equals(job.getSpec().getSuspend());
   }
 
   private static Optional<JobCondition> condition(Job job, String type) {
@@ -84,6 +104,10 @@ final class Jobs {
             .strip()
             .lines()
             .reduce("", (_, last) -> last);
+    Optional<String> ofTask = results(line).findFirst().map(BatchTask.Result::error);
+    if (ofTask.isPresent()) {
+      return ofTask.get();
+    }
     if (line.startsWith("{\"error\"") && line.endsWith("}")) {
       JsonNode error =
           client.getKubernetesSerialization().unmarshal(line, JsonNode.class).path("error");
@@ -136,6 +160,33 @@ final class Jobs {
         .orElse("");
   }
 
+  /** The lines that a batch's pod has printed so far. Empty also if the log cannot be read. */
+  List<BatchTask.Result> loggedResults(Job job) {
+    return pods(job).stream()
+        .filter(pod -> !"Pending".equals(pod.getStatus().getPhase()))
+        .flatMap(pod -> results(logs.tail(pod, "kurve", MAX_OUTPUT_LINES)))
+        .toList();
+  }
+
+  /** The line of a Job's only task, from each pod that has printed it. */
+  private Stream<BatchTask.Result> results(Job job) {
+    return ends(job).flatMap(end -> Stream.ofNullable(end.getMessage())).flatMap(Jobs::results);
+  }
+
+  private static Stream<BatchTask.Result> results(String output) {
+    return output
+        .lines()
+        .filter(line -> line.startsWith(BatchTask.RESULT_PREFIX))
+        .flatMap(line -> {
+          try {
+            return Stream.of(JSON.readValue(line, BatchTask.Result.class));
+          } catch (JsonProcessingException cutOff) {
+            LOG.debug("a task's line is incomplete, and does not count", cutOff);
+            return Stream.empty();
+          }
+        });
+  }
+
   /** Whether a repeated Job has ended, and its next run is due. */
   static boolean isSpent(Job job, Instant now) {
     return hasEnded(job) && !created(job).plus(REPEAT_INTERVAL).isAfter(now);
@@ -160,20 +211,24 @@ final class Jobs {
   }
 
   static boolean hasCheck(Job job) {
-    return job.getSpec().getTemplate().getSpec().getInitContainers().stream()
-        .anyMatch(container -> container.getName().equals(JobManifests.CHECK));
+    return job.getMetadata().getAnnotations().containsKey(JobManifests.HAS_CHECK)
+        || job.getSpec().getTemplate().getSpec().getInitContainers().stream()
+            .anyMatch(container -> container.getName().equals(JobManifests.CHECK));
   }
 
-  /** Whether any pod of a sequence has completed the first command. */
+  /** Whether any pod of a sequence or a task has completed the first command. */
   boolean hasReachedCheck(Job job) {
-    return successes(job, JobManifests.FIRST).findAny().isPresent();
+    return successes(job, JobManifests.FIRST).findAny().isPresent()
+        || results(job).anyMatch(line -> line.succeeded() >= 1);
   }
 
-  /** Of a sequence's first command, in all pods: a repetition may have nothing to warn of. */
+  /** Of the first command, in all pods: a repetition may have nothing to warn of. */
   List<String> warnings(Job job) {
-    return successes(job, JobManifests.FIRST)
-        .flatMap(end -> Stream.ofNullable(end.getMessage()))
-        .flatMap(String::lines)
+    return Stream.concat(
+            successes(job, JobManifests.FIRST)
+                .flatMap(end -> Stream.ofNullable(end.getMessage()))
+                .flatMap(String::lines),
+            results(job).flatMap(line -> line.warnings().stream()))
         .distinct()
         .toList();
   }
@@ -186,11 +241,12 @@ final class Jobs {
         .filter(end -> end.getExitCode() == 0);
   }
 
-  /** Whether any pod of a sequence has completed all other commands. */
+  /** Whether any pod of a sequence or a task has completed all other commands. */
   boolean hasReachedLastCommand(Job job) {
     return successes(job, hasCheck(job) ? JobManifests.CHECK : JobManifests.FIRST)
-        .findAny()
-        .isPresent();
+            .findAny()
+            .isPresent()
+        || results(job).anyMatch(line -> line.succeeded() >= (hasCheck(job) ? 2 : 1));
   }
 
   /** What the running command has last reported, such as "1 GiB of 4 GiB (25 %)". */
@@ -208,7 +264,7 @@ final class Jobs {
     return PROGRESS
         .matcher(logs.tail(pod, container, PROGRESS_LINES))
         .results()
-        .map(found -> found.group(1) + (container.equals(JobManifests.CHECK) ? " verified" : ""))
+        .map(found -> found.group(2) + (found.group(1) == null ? "" : " verified"))
         .reduce((_, last) -> last);
   }
 
@@ -222,7 +278,7 @@ final class Jobs {
 
   /** Returns whether none of the Job's commands runs any more. */
   boolean stop(Job job) {
-    if (!hasEnded(job) && !Boolean.TRUE.equals(job.getSpec().getSuspend())) {
+    if (!hasEnded(job) && !isSuspended(job)) {
       client
           .resource(job)
           .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"suspend\":true}}");

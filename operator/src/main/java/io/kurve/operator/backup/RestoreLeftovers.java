@@ -32,10 +32,12 @@ record RestoreLeftovers(OperatorContext context, Clusters clusters, Jobs jobStat
   private static final Duration CLEANUP_JOB_LIFE = Duration.ofHours(1);
 
   /** Once the PersistentVolume exists, the data is the user's, and only the Jobs go. */
-  void remove(RestoreTarget target, List<Job> jobs) {
+  void remove(RestoreTarget target, List<Job> jobs, StandbyBatches batches) {
     KubernetesClient client = context.client();
     if (!target.hasPersistentVolume(client)) {
-      if (jobs.stream().map(jobStates::stop).toList().contains(false)) {
+      // A command that still ran would create the volume again.
+      boolean haveBatchesStopped = batches.stop(target.volume());
+      if (jobs.stream().map(jobStates::stop).toList().contains(false) || !haveBatchesStopped) {
         return;
       }
       try (ClusterAccess cluster =

@@ -4,16 +4,17 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * Limits the Jobs of restores, so that no namespace can occupy them all (rule S10). The Jobs that
- * update a standby have slots of their own, or copies that take hours would hold them up.
+ * update a standby have slots of their own, or copies that take hours would hold them up. A batch
+ * takes one of those slots.
  *
  * @param running the target namespace of each Job that has not ended
  */
@@ -40,27 +41,41 @@ record RestoreSlots(List<String> running) {
     return job;
   }
 
-  /** Empty if another Job may start for the namespace. */
+  /** The Jobs in the slots of the updates, also those that have ended. */
+  static List<Job> updates(OperatorContext context) {
+    return Pages.all(
+        context.client().resources(Job.class).inNamespace(context.namespace()).withLabel(UPDATE));
+  }
+
+  /**
+   * Empty if another Job may start for the namespace. The Jobs that the pass has listed are enough
+   * to wait, and only a start needs a new list.
+   */
   static Optional<String> obstacle(
       OperatorContext context, ClusterAccess cluster, String namespace) {
-    return check(context, cluster, jobs -> of(jobs).obstacle(namespace));
+    return of(RestoreTarget.listedJobs(cluster))
+        .obstacle(namespace)
+        .or(() -> read(context).obstacle(namespace));
   }
 
-  /** Empty if another update of a standby may start. */
+  /** Empty if another update of a single claim may start. */
   static Optional<String> updateObstacle(OperatorContext context, ClusterAccess cluster) {
-    return check(context, cluster, RestoreSlots::updateObstacle);
+    List<Job> listed =
+        cluster.owned().all(Job.class).stream().filter(RestoreSlots::isUpdate).toList();
+    return updateObstacle(listed, false).or(() -> updateObstacle(updates(context), false));
   }
 
-  /** The Jobs that the pass has listed are enough to wait. Only a start needs a new list. */
-  private static Optional<String> check(
-      OperatorContext context, ClusterAccess cluster, Function<List<Job>, Optional<String>> test) {
-    return test.apply(RestoreTarget.listedJobs(cluster))
-        .or(() -> test.apply(RestoreTarget.jobs(context)));
+  /** Empty if another batch may start. */
+  static Optional<String> batchObstacle(OperatorContext context) {
+    return updateObstacle(updates(context), true);
   }
 
-  private static Optional<String> updateObstacle(List<Job> jobs) {
-    return unfinished(jobs).filter(RestoreSlots::isUpdate).count() >= MAX_UPDATES
-        ? Optional.of("waiting for one of " + MAX_UPDATES + " other updates of a standby to end")
+  /** Single claims leave one slot, or a few large updates would hold up all small ones. */
+  static Optional<String> updateObstacle(List<Job> updates, boolean forBatch) {
+    List<Job> running = unfinished(updates).filter(job -> !Jobs.isSuspended(job)).toList();
+    long single = running.stream().filter(job -> !BatchJob.isBatch(job)).count();
+    return running.size() >= MAX_UPDATES || (!forBatch && single >= MAX_UPDATES - 1)
+        ? Optional.of("waiting for another update of a standby to end")
         : Optional.empty();
   }
 

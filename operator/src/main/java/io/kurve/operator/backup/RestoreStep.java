@@ -26,6 +26,7 @@ import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.BackupLocation;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.JobManifests.Command;
+import io.kurve.operator.kubernetes.JobManifests.Task;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.util.List;
@@ -118,7 +119,9 @@ final class RestoreStep {
   private final ClusterAccess cluster;
   private final RestoreTarget target;
   private final Jobs jobs;
+  private final StandbyBatches batches;
   private final @Nullable String keySecret;
+  private Optional<Task> smallUpdate = Optional.empty();
   private Optional<FoundBackup> chosen = Optional.empty();
 
   /**
@@ -129,7 +132,9 @@ final class RestoreStep {
       KurveRestore restore,
       @Nullable String keySecret,
       ClusterAccess cluster,
-      Jobs jobs) {
+      Jobs jobs,
+      StandbyBatches batches) {
+    this.batches = batches;
     this.keySecret = keySecret;
     this.context = context;
     this.client = context.client();
@@ -142,6 +147,11 @@ final class RestoreStep {
   /** The backup, if this step has seen it. */
   Optional<FoundBackup> chosen() {
     return chosen;
+  }
+
+  /** The task that this step wants in a batch. The step's outcome assumes that the batch starts. */
+  Optional<Task> smallUpdate() {
+    return smallUpdate;
   }
 
   Outcome take(RestoreTask task) {
@@ -357,7 +367,10 @@ final class RestoreStep {
     return outcome.withoutFailure();
   }
 
-  /** Runs numbered Jobs, one at a time. The last Job stays, as the record of what to clean up. */
+  /**
+   * Runs numbered Jobs, one at a time. The last Job stays, as the record of what to clean up. While
+   * that Job is a success, batches apply the later backups.
+   */
   private Outcome follow(FoundBackup backup, Command command, boolean isFirstCopy) {
     if (backup.kind().isShared()) {
       return Outcome.standby("shared claim " + target.title() + " is restored at the promotion");
@@ -367,14 +380,19 @@ final class RestoreStep {
       jobs.logRetry(spent);
       cluster.owned().delete(spent);
     }
+    Outcome done =
+        Outcome.standby("backup " + backup.name() + " is applied to claim " + target.title());
+    boolean mayJoin = !isFirstCopy && !runs.isEmpty() && Jobs.hasSucceeded(runs.getFirst());
+    if (mayJoin && hasReported(backup)) {
+      return done;
+    }
     long number = 0;
     if (!runs.isEmpty()) {
       Job last = runs.getFirst();
       FoundBackup applied = backupOf(last);
       boolean isWanted = applied.id().equals(backup.id());
       if (isWanted && Jobs.hasSucceeded(last)) {
-        return Outcome.standby(
-            "backup " + backup.name() + " is applied to claim " + target.title());
+        return done;
       }
       if (!Jobs.hasEnded(last)) {
         return running(last, applied);
@@ -393,8 +411,32 @@ final class RestoreStep {
       }
       number = Long.parseLong(Owned.name(last).substring(target.volume().length() + 1));
     }
-    String name = "%s-%08d".formatted(target.volume(), number + 1);
-    ObjectNode job = withBackup(cluster.jobs().job(command.with("--standby")), name, backup);
+    Command apply = command.with("--standby");
+    return switch (batches.next(target.volume(), backup, mayJoin && cluster.supportsBatches())) {
+      case WAIT ->
+          delayed(copying(backup), batches.writerOf(target.volume()).flatMap(Batch::delay));
+      case REPORT_APPLIED -> done;
+      case JOIN_BATCH -> {
+        String id = StandbyBatches.taskId(target.volume(), backup);
+        smallUpdate = Optional.of(new Task(id, List.of(apply.with(Commands.SMALL))));
+        yield Outcome.restoring(copying(backup));
+      }
+      case START_OWN_JOB -> startOwnJob(backup, apply, number + 1, isFirstCopy);
+    };
+  }
+
+  /** The status is the only lasting record of what a batch has applied. */
+  private boolean hasReported(FoundBackup backup) {
+    KurveRestore.Status status = restore.getStatus();
+    return status != null
+        && backup.name().equals(status.backup())
+        && backup.taken().equals(status.taken());
+  }
+
+  private Outcome startOwnJob(
+      FoundBackup backup, Command command, long number, boolean isFirstCopy) {
+    String name = "%s-%08d".formatted(target.volume(), number);
+    ObjectNode job = withBackup(cluster.jobs().job(command), name, backup);
     return isFirstCopy
         ? start(job, copying(backup))
         : start(
@@ -514,7 +556,11 @@ final class RestoreStep {
   private Outcome unfinished(Job job, String activity) {
     return Jobs.hasEnded(job)
         ? Outcome.failed(jobs.failure(job))
-        : Outcome.restoring(activity + jobs.delay(job).map(cause -> "; " + cause).orElse(""));
+        : delayed(activity, jobs.delay(job));
+  }
+
+  private static Outcome delayed(String activity, Optional<String> delay) {
+    return Outcome.restoring(activity + delay.map(cause -> "; " + cause).orElse(""));
   }
 
   private String copying(FoundBackup backup) {

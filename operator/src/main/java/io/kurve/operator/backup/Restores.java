@@ -78,11 +78,19 @@ public final class Restores {
     List<KurveRestore> ofClaims =
         restores.stream().filter(one -> one.getSpec().source().claim() != null).toList();
     Map<String, KurveRestore> parents = new HashMap<>();
+    StandbyBatches batches =
+        new StandbyBatches(
+            BatchJob.among(
+                RestoreSlots.updates(context).stream(),
+                jobStates,
+                context.clock().instant(),
+                this::deleteBatch));
+    SmallUpdates updates = new SmallUpdates(context);
     for (KurveRestore restore : restores) {
       if (restore.getSpec().source().claim() == null) {
         parents.put(restore.getMetadata().getUid(), restore);
         if (isActive(restore)) {
-          attempt(Owned.name(restore), () -> advanceParent(restore, ofClaims));
+          attempt(Owned.name(restore), () -> advanceParent(restore, ofClaims, batches));
         } else if (phaseOf(restore) == Phase.Completed && isOfAdministrator(restore)) {
           ChildRestores children = new ChildRestores(context, restore, ofClaims);
           attempt(Owned.name(restore), () -> passOver(restore, children).refreshCompleted());
@@ -102,7 +110,10 @@ public final class Restores {
                 // Otherwise the first claims of a busy standby would take every free slot.
                 .thenComparing(restore -> waitingSince(restore, parents)))
         .forEach(restore ->
-            attempt(targetOf(restore).title(), () -> advance(restore, parents, ofClaims)));
+            attempt(
+                targetOf(restore).title(),
+                () -> advance(restore, parents, ofClaims, batches, updates)));
+    updates.batches().forEach(batch -> attempt("a standby", () -> start(batch, updates)));
     Set<String> active = new HashSet<>(activeVolumes(ofClaims));
     parents.values().stream()
         .filter(parent -> isActive(parent) && isOfAdministrator(parent))
@@ -111,9 +122,29 @@ public final class Restores {
         .collect(Collectors.groupingBy(RestoreTarget::of))
         .forEach((target, jobs) -> {
           if (!active.contains(target.volume())) {
-            attempt(target.title(), () -> leftovers.remove(target, jobs));
+            attempt(target.title(), () -> leftovers.remove(target, jobs, batches));
           }
         });
+    attempt("a standby", batches::deleteSpent);
+  }
+
+  /** Through the cluster, whose {@link Owned} would otherwise remember every batch. */
+  private void deleteBatch(Job job) {
+    opened
+        .computeIfAbsent(Owned.label(job, Owned.CLUSTER), clusters::access)
+        .ifPresentOrElse(
+            cluster -> cluster.owned().delete(job), () -> client.resource(job).delete());
+  }
+
+  private void start(List<SmallUpdates.Update> batch, SmallUpdates updates) {
+    Consumer<Optional<RestoreStep.Outcome>> showAll =
+        obstacle ->
+            batch.forEach(
+                one -> show(one.child(), obstacle.orElse(one.started()), Optional.empty()));
+    withCluster(
+        batch.getFirst().child(),
+        cluster -> showAll.accept(updates.start(batch, cluster)),
+        missing -> showAll.accept(Optional.of(missing)));
   }
 
   private Instant waitingSince(KurveRestore restore, Map<String, KurveRestore> parents) {
@@ -187,7 +218,8 @@ public final class Restores {
         parent, children, client.getKubernetesSerialization(), context.clock().instant());
   }
 
-  private void advanceParent(KurveRestore restore, List<KurveRestore> ofClaims) {
+  private void advanceParent(
+      KurveRestore restore, List<KurveRestore> ofClaims, StandbyBatches batches) {
     if (!isOfAdministrator(restore)) {
       refuseToTenant(restore, "have source.namespaces");
       return;
@@ -199,7 +231,7 @@ public final class Restores {
         cluster -> {
           pass.advance(
               new ClaimSearch(context, restore, cluster, jobStates, searchCursors),
-              new StandbyVolumes(restore, cluster, children, jobStates, pass.now()));
+              new StandbyVolumes(restore, cluster, children, jobStates, batches, pass.now()));
           if (!isActive(restore)) {
             cluster.owned().all(Job.class).stream()
                 .filter(job -> job.hasOwnerReferenceFor(restore))
@@ -210,7 +242,11 @@ public final class Restores {
   }
 
   private void advance(
-      KurveRestore restore, Map<String, KurveRestore> parents, List<KurveRestore> ofClaims) {
+      KurveRestore restore,
+      Map<String, KurveRestore> parents,
+      List<KurveRestore> ofClaims,
+      StandbyBatches batches,
+      SmallUpdates updates) {
     String own = restore.getMetadata().getNamespace();
     if (!isOfAdministrator(restore)
         && !(own.equals(BackupSearch.sourceNamespace(restore))
@@ -229,9 +265,17 @@ public final class Restores {
           }
           RestoreStep step =
               new RestoreStep(
-                  context, restore, keyHolder.getSpec().encryptionKeySecret(), cluster, jobStates);
+                  context,
+                  restore,
+                  keyHolder.getSpec().encryptionKeySecret(),
+                  cluster,
+                  jobStates,
+                  batches);
           RestoreStep.Outcome outcome = step.take(taskOf(restore, parents));
-          show(restore, outcome, step.chosen());
+          step.smallUpdate()
+              .ifPresentOrElse(
+                  task -> updates.add(new SmallUpdates.Update(restore, task, outcome)),
+                  () -> show(restore, outcome, step.chosen()));
         },
         outcome -> show(restore, outcome, Optional.empty()));
   }

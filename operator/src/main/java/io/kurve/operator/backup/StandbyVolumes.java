@@ -22,16 +22,23 @@ final class StandbyVolumes implements RestorePorts.Volumes {
   private final ClusterAccess cluster;
   private final ChildRestores children;
   private final Jobs jobs;
+  private final StandbyBatches batches;
   private final Instant now;
   private final Map<ClaimName, List<StandbyPoint>> points = new HashMap<>();
   private @Nullable List<Volume> all;
 
   StandbyVolumes(
-      KurveRestore restore, ClusterAccess cluster, ChildRestores children, Jobs jobs, Instant now) {
+      KurveRestore restore,
+      ClusterAccess cluster,
+      ChildRestores children,
+      Jobs jobs,
+      StandbyBatches batches,
+      Instant now) {
     this.restore = restore;
     this.cluster = cluster;
     this.children = children;
     this.jobs = jobs;
+    this.batches = batches;
     this.now = now;
   }
 
@@ -110,6 +117,7 @@ final class StandbyVolumes implements RestorePorts.Volumes {
         claims.stream().map(claim -> children.targetOf(claim).orElseThrow()).toList();
     // The promotion fences these Jobs, so it need not wait for a pod on a dead node.
     targets.forEach(target -> target.jobsIn(cluster).forEach(jobs::stop));
+    targets.forEach(target -> batches.stop(target.volume()));
     ObjectNode manifest =
         cluster
             .jobs()

@@ -1,9 +1,12 @@
 package io.kurve.operator.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kurve.core.metadata.BatchTask;
 import io.kurve.operator.api.KurveSchedule;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +25,15 @@ public final class JobManifests {
 
   public static final String CHECK = "check";
 
+  /** The annotation of a Job whose task has a verification as its second command. */
+  public static final String HAS_CHECK = "kurve.io/verifies";
+
   private static final int MAX_RESUMPTIONS = 6;
+
+  /** More than the deadlines of a full batch's tasks add up to. */
+  private static final Duration MAX_BATCH_DURATION = Duration.ofMinutes(30);
+
+  private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
    * @param arguments of {@code kurve}
@@ -39,7 +50,19 @@ public final class JobManifests {
       return new Command(
           Stream.concat(arguments.stream(), Stream.of(option)).toList(), keySecret, folderClaim);
     }
+
+    private List<String> argumentsWithKey() {
+      return keySecret.isEmpty()
+          ? arguments
+          : with("--encryption-key-file=" + EncryptionKeyMount.KEY_FILE).arguments();
+    }
   }
+
+  /**
+   * One claim's work in {@code kurve backup batch}. The pod mounts the key and the folder of the
+   * first command.
+   */
+  public record Task(String id, List<Command> commands) {}
 
   private final Manifests manifests;
 
@@ -100,6 +123,40 @@ public final class JobManifests {
   }
 
   /**
+   * Runs one task without limits. The termination message of each pod is the task's line.
+   *
+   * @param batch the words of the batch command, which choose the JVM's heap
+   */
+  public ObjectNode task(List<String> batch, Task task) {
+    return withTasks(query(task.commands().getFirst()), batch, List.of(task));
+  }
+
+  /**
+   * Runs several tasks in one pod, whose log has their lines. The pod is never replaced, because a
+   * second one would repeat tasks whose claims have moved on.
+   */
+  public ObjectNode smallTasks(List<Task> tasks) {
+    ObjectNode job = job(tasks.getFirst().commands().getFirst());
+    job.withObject("/spec")
+        .put("backoffLimit", 0)
+        .put("activeDeadlineSeconds", MAX_BATCH_DURATION.toSeconds())
+        .remove("podFailurePolicy");
+    return withTasks(job, List.of("backup", "batch", "--small"), tasks);
+  }
+
+  private static ObjectNode withTasks(ObjectNode job, List<String> batch, List<Task> tasks) {
+    List<String> words = new ArrayList<>(batch);
+    for (Task task : tasks) {
+      List<List<String>> commands =
+          task.commands().stream().map(Command::argumentsWithKey).toList();
+      words.add(JSON.valueToTree(new BatchTask(task.id(), commands)).toString());
+    }
+    ArrayNode arguments = mainContainer(job).putArray("args");
+    literal(words).forEach(arguments::add);
+    return job;
+  }
+
+  /**
    * @param export gets the options for the metadata store; if empty, the Jobs do nothing
    */
   public ObjectNode timer(
@@ -130,14 +187,12 @@ public final class JobManifests {
   private ObjectNode job(Command command, List<String> ownLayers, boolean usesMetastore) {
     List<String> layers = new ArrayList<>(ownLayers);
     layers.addAll(List.of("object-stores", "backup-stores"));
-    List<String> arguments = new ArrayList<>(command.arguments());
     Map<String, Object> values = new HashMap<>();
     command
         .keySecret()
         .ifPresent(secret -> {
           layers.add("encryption-key");
           values.putAll(EncryptionKeyMount.keyValues(secret));
-          arguments.add("--encryption-key-file=" + EncryptionKeyMount.KEY_FILE);
         });
     command
         .folderClaim()
@@ -145,7 +200,7 @@ public final class JobManifests {
           layers.add("backup-folder");
           values.putAll(Map.of("folderClaim", claim, "folderPath", BackupLocation.MOUNT_PATH));
         });
-    values.put("arguments", literal(arguments));
+    values.put("arguments", literal(command.argumentsWithKey()));
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
   }
 

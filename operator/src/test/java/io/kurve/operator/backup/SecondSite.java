@@ -72,6 +72,16 @@ final class SecondSite
   private final Map<String, PromotionJob> promotions = new TreeMap<>();
   private final Map<ClaimName, String> requestedVolumes = new TreeMap<>();
   private final Set<String> destroyed = new HashSet<>();
+  private final List<ModelBatch> batches = new ArrayList<>();
+
+  /** The backup that each volume's child has last reported as applied. */
+  private final Map<String, String> reported = new TreeMap<>();
+
+  /** The volumes whose last Job of their own has failed. */
+  private final Set<String> failing = new HashSet<>();
+
+  private final List<ModelBatch.Task> joining = new ArrayList<>();
+  private StandbyBatches batchesOfPass = new StandbyBatches(List.of());
   private ClaimHolds holds = ClaimHolds.NONE;
   private @Nullable SearchJob search;
   private int names;
@@ -90,6 +100,7 @@ final class SecondSite
    * @param advances whether a child or a Job takes a step
    */
   void pass(BooleanSupplier advances) {
+    batchesOfPass = new StandbyBatches(List.copyOf(batches));
     try {
       NamespaceRestore pass = new NamespaceRestore(restore, this, json, Instant.EPOCH);
       if (Restores.isActive(restore)) {
@@ -105,13 +116,25 @@ final class SecondSite
     List.copyOf(children.keySet()).stream()
         .filter(_ -> advances.getAsBoolean())
         .forEach(this::advanceChild);
+    if (!joining.isEmpty()) {
+      batches.add(new ModelBatch(joining, batches::remove));
+      joining.clear();
+    }
+    batchesOfPass.deleteSpent();
+    batches.forEach(batch -> batch.advance(advances, this::applyInBatch));
     promotions.replaceAll((_, job) -> advances.getAsBoolean() ? finish(job) : job);
     if (advances.getAsBoolean()) {
       finishSearch();
     }
     Set<String> used = new HashSet<>(NamespaceRestore.volumesBeingPromoted(restore));
     children.values().forEach(child -> used.add(child.volume()));
+    // As RestoreLeftovers, which deletes a volume only once no batch writes to it.
+    points.keySet().stream()
+        .filter(volume -> !used.contains(volume) && !batchesOfPass.stop(volume))
+        .toList()
+        .forEach(used::add);
     points.keySet().retainAll(used);
+    reported.keySet().retainAll(points.keySet());
     promoted.keySet().retainAll(used);
   }
 
@@ -137,6 +160,18 @@ final class SecondSite
         .map(RestorePorts.Child::volume)
         .filter(volume -> points.remove(volume) != null && destroyed.add(volume))
         .isPresent();
+  }
+
+  /** Returns whether a batch was running. */
+  boolean killBatches(boolean losesLog) {
+    List<ModelBatch> running = batches.stream().filter(batch -> !batch.isOver()).toList();
+    running.forEach(batch -> batch.die(losesLog));
+    return !running.isEmpty();
+  }
+
+  /** Whether a batch has tasks left that nothing has told to stop. */
+  boolean hasRunningBatch() {
+    return batches.stream().anyMatch(ModelBatch::isRunning);
   }
 
   boolean hasHolds() {
@@ -272,8 +307,68 @@ final class SecondSite
     if (promoted.containsKey(volume)) {
       observer.violated("R10: claim " + claim + " is to follow after its promotion");
     }
-    if (backup.kind().isShared()
-        || points.getOrDefault(volume, new TreeMap<>()).containsKey(backup.time())) {
+    boolean mayJoin = !isFirstCopy && points.containsKey(volume) && !failing.contains(volume);
+    if (backup.kind().isShared() || (mayJoin && backup.id().equals(reported.get(volume)))) {
+      return Outcome.standby("applied");
+    }
+    Outcome outcome =
+        switch (batchesOfPass.next(volume, backup, mayJoin)) {
+          case WAIT -> Outcome.restoring("applying");
+          case REPORT_APPLIED -> {
+            if (!hasPoint(volume, backup) && !destroyed.contains(volume)) {
+              observer.violated("batch: claim " + claim + " reports a backup that it lacks");
+            }
+            yield Outcome.standby("applied");
+          }
+          case JOIN_BATCH -> {
+            requireNoWriter(volume);
+            joining.add(new ModelBatch.Task(claim, volume, backup));
+            yield Outcome.restoring("applying");
+          }
+          case START_OWN_JOB -> runOwnJob(claim, volume, backup, isFirstCopy);
+        };
+    if (outcome.phase() == Phase.Standby) {
+      reported.put(volume, backup.id());
+    }
+    return outcome;
+  }
+
+  private boolean hasPoint(String volume, FoundBackup backup) {
+    return points.getOrDefault(volume, new TreeMap<>()).containsKey(backup.time());
+  }
+
+  private void requireNoWriter(String volume) {
+    if (batches.stream().anyMatch(batch -> batch.mayWrite(volume))) {
+      observer.violated("batch: volume " + volume + " has two writers");
+    }
+  }
+
+  private Outcome runOwnJob(
+      ClaimName claim, String volume, FoundBackup backup, boolean isFirstCopy) {
+    requireNoWriter(volume);
+    Outcome outcome = apply(claim, volume, backup, isFirstCopy);
+    if (hasPoint(volume, backup)) {
+      failing.remove(volume);
+    } else {
+      failing.add(volume);
+    }
+    return outcome;
+  }
+
+  /** Returns whether the task succeeds. The command refuses a promoted volume. */
+  private boolean applyInBatch(ModelBatch.Task task) {
+    if (promoted.containsKey(task.volume()) || destroyed.contains(task.volume())) {
+      return false;
+    }
+    if (!points.containsKey(task.volume())) {
+      observer.violated("batch: the deleted volume of " + task.claim() + " is created again");
+    }
+    var _ = apply(task.claim(), task.volume(), task.backup(), false);
+    return hasPoint(task.volume(), task.backup());
+  }
+
+  private Outcome apply(ClaimName claim, String volume, FoundBackup backup, boolean isFirstCopy) {
+    if (hasPoint(volume, backup)) {
       return Outcome.standby("applied");
     }
     Optional<String> obstacle = copyObstacle(claim, backup);
@@ -371,6 +466,8 @@ final class SecondSite
   public void startPromotion(String group, String taken, List<ClaimName> members) {
     Instant time = Instant.parse(taken);
     change(() -> {
+      // As StandbyVolumes, which does not wait for the batch.
+      members.forEach(claim -> batchesOfPass.stop(child(claim).orElseThrow().volume()));
       observer.promoting(
           members.stream()
               .map(claim -> Objects.requireNonNull(pointsOf(claim).get(time)))

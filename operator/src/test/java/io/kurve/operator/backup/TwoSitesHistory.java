@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class TwoSitesHistory implements SecondSite.Observer {
+  static final String BATCH_DIES = "second site: a batch dies";
+  static final String PROMOTION_DURING_BATCH = "  a batch is running";
+
   private static final List<String> NAMESPACES = List.of("shop", "blog");
   private static final List<String> CLAIMS = List.of("data-0", "data-1", "wal");
   private static final int MAX_USER_STEPS = 40;
@@ -106,6 +109,9 @@ final class TwoSitesHistory implements SecondSite.Observer {
     hasRestore = isStandby;
     second.publishHolds();
     steps(5 + random.nextInt(40));
+    if (isStandby && random.nextInt(3) == 0) {
+      beginUpdate();
+    }
     isFirstSiteLost = random.nextInt(3) > 0 && note("the first site is lost");
     if (isStandby && random.nextInt(3) == 0) {
       loseBucket();
@@ -130,6 +136,17 @@ final class TwoSitesHistory implements SecondSite.Observer {
     stopFaults();
     findWayOut();
     return violations;
+  }
+
+  /** Batches are short, so a disaster would seldom meet one by chance. */
+  private void beginUpdate() {
+    settle();
+    NAMESPACES.forEach(this::backUp);
+    second.repeatJobs();
+    for (int pass = 0; pass < 12 && !second.hasRunningBatch(); pass++) {
+      second.pass(random::nextBoolean);
+      noteStatus();
+    }
   }
 
   private void destroyVolumeDuringPromotion() {
@@ -301,6 +318,12 @@ final class TwoSitesHistory implements SecondSite.Observer {
           settle();
         }
       }
+      case 19, 20, 21, 22 -> {
+        boolean losesLog = random.nextBoolean();
+        if (second.killBatches(losesLog)) {
+          note(BATCH_DIES + (losesLog ? ", and its log is lost" : ""));
+        }
+      }
       default -> {}
     }
   }
@@ -320,6 +343,9 @@ final class TwoSitesHistory implements SecondSite.Observer {
 
   private void promote(Promote request) {
     note("user: promote " + request);
+    if (second.hasRunningBatch()) {
+      note(PROMOTION_DURING_BATCH);
+    }
     sharedBackups.stream()
         .filter(id -> isBucketLost || !first.has(id))
         .forEach(goneBeforePromotion::add);

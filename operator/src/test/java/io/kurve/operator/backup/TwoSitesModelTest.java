@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -13,6 +15,10 @@ import org.junit.jupiter.api.Test;
  * one, and {@code -Dkurve.simulation.seeds=N} runs more.
  */
 final class TwoSitesModelTest {
+  private static final int SEEDS = 100;
+  private static final List<String> RARE_EVENTS =
+      List.of(TwoSitesHistory.BATCH_DIES, TwoSitesHistory.PROMOTION_DURING_BATCH);
+
   /** Every pass reads and writes the same few records, which would take most of the test's time. */
   static final class CachingJson extends KubernetesSerialization {
     private final Map<String, Object> parsed = new HashMap<>();
@@ -34,13 +40,18 @@ final class TwoSitesModelTest {
     KubernetesSerialization json = new CachingJson();
     Long only = Long.getLong("kurve.simulation.seed");
     long from = only == null ? 1 : only;
-    long count = Long.getLong("kurve.simulation.seeds", only == null ? 100 : 1);
+    long count = Long.getLong("kurve.simulation.seeds", only == null ? SEEDS : 1);
+    Set<String> events = new HashSet<>();
     for (long seed = from; seed < from + count; seed++) {
       TwoSitesHistory history = new TwoSitesHistory(seed, json);
       List<String> violations = history.run();
       assertThat(violations)
           .as("the violations of seed %d, after:%n%s%n", seed, String.join("\n", history.events()))
           .isEmpty();
+      history.events().stream().filter(RARE_EVENTS::contains).forEach(events::add);
+    }
+    if (count >= SEEDS) {
+      assertThat(events).containsAll(RARE_EVENTS);
     }
   }
 }

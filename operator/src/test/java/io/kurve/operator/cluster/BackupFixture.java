@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobStatus;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.core.metadata.BatchTask;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveSchedule;
 import java.time.Instant;
@@ -16,6 +17,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -56,6 +58,32 @@ abstract class BackupFixture extends WorldFixture {
 
   static List<String> arguments(Job job) {
     return podOf(job).getContainers().getFirst().getArgs();
+  }
+
+  /** The tasks of a Job that runs the batch command. */
+  List<BatchTask> tasks(Job job) {
+    return arguments(job).stream()
+        .filter(argument -> argument.startsWith("{"))
+        .map(json -> world.admin.getKubernetesSerialization().unmarshal(json, BatchTask.class))
+        .toList();
+  }
+
+  /** The line of a task of which this many commands have succeeded. */
+  String line(BatchTask task, int succeeded, @Nullable String error, String... warnings) {
+    return world
+            .admin
+            .getKubernetesSerialization()
+            .asJson(new BatchTask.Result(task.id(), succeeded, error, List.of(warnings)))
+        + "\n";
+  }
+
+  String success(BatchTask task, String... warnings) {
+    return line(task, task.commands().size(), null, warnings);
+  }
+
+  /** The cluster's Jobs then lack the batch command. */
+  void useOlderImage() {
+    patch(world.cluster(), "{'spec':{'image':'kurve:older'}}");
   }
 
   void succeed(Job job, String output) {
@@ -103,7 +131,7 @@ abstract class BackupFixture extends WorldFixture {
     return world.admin.resource(made).updateStatus();
   }
 
-  private <T> T parse(String fields, Class<T> type) {
+  <T> T parse(String fields, Class<T> type) {
     return world.admin.getKubernetesSerialization().unmarshal("---\n{" + fields + "}", type);
   }
 

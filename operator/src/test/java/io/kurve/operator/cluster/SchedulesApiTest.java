@@ -10,7 +10,9 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobStatus;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.BatchTask;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.operator.api.Condition;
@@ -23,7 +25,9 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,6 +35,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,13 +61,14 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(world.engine.snapshots).hasSize(1);
     assertThat(snapshot).matches("v7@" + world.name + "-\\d{8}-\\d{6}");
     Job job = backupJob();
-    assertThat(podOf(job).getInitContainers().getFirst().getArgs())
+    assertThat(arguments(job)).startsWith("backup", "batch").doesNotContain("--small");
+    assertThat(commands("data").getFirst())
         .startsWith("backup", "create", snapshot)
         .contains("--label=kurve.io/namespace=" + tenant, "--label=kurve.io/claim=data", KEY_FILE)
         .anyMatch(argument -> argument.startsWith(S3));
-    assertThat(arguments(job))
+    assertThat(commands("data").getLast())
         .startsWith("backup", "prune", "v7")
-        .contains("--label=kurve.io/schedule=" + world.name, "--keep=3");
+        .contains("--label=kurve.io/schedule=" + world.name, "--keep=3", "--own-garbage");
     assertThat(arguments(timer)).startsWith("metadata", "export").contains("--metastore", KEY_FILE);
     assertThat(entry("data").state()).isEqualTo(ClaimState.BackingUp);
 
@@ -93,7 +101,7 @@ class SchedulesApiTest extends BackupFixture {
 
     for (int failures = 0; failures < 2; failures++) {
       run();
-      fail(backupJob(), "backing up\nkurve: the bucket is full — free space\n");
+      failBackup("data", "the bucket is full — free space");
       world.backupPass();
     }
     assertThat(snapshots()).containsExactly("v7@by-hand", base, entry("data").lastSnapshot());
@@ -105,8 +113,7 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(events("data")).contains("BackedUp", "BackupFailed");
 
     run();
-    succeed(backupJob(), "");
-    world.backupPass();
+    finishBackup("data");
     assertThat(snapshots()).containsExactly("v7@by-hand", base());
     assertThat(readiness().holds()).isTrue();
     assertThat(entry("data").lastFailure()).isNotNull();
@@ -121,25 +128,19 @@ class SchedulesApiTest extends BackupFixture {
     List<String> kept = new ArrayList<>();
     for (boolean completes : new boolean[] {true, false, false, true, true}) {
       run();
-      List<Job> group =
-          jobs().stream().filter(job -> Owned.name(job).startsWith("backup-")).toList();
-      assertThat(group)
-          .hasSize(2)
-          .allMatch(job ->
-              podOf(job)
-                  .getInitContainers()
-                  .getFirst()
-                  .getArgs()
-                  .contains("--label=kurve.io/group-size=2"));
-      kept.add(arguments(group.getFirst()).getLast());
-      succeed(group.getFirst(), "");
+      assertThat(List.of("data", "wal"))
+          .allMatch(name -> commands(name).getFirst().contains("--label=kurve.io/group-size=2"));
+      commands("data").getLast().stream()
+          .filter(word -> word.startsWith("--keep="))
+          .forEach(kept::add);
+      finishBackup("data");
       List<String> before = snapshots();
       run();
       assertThat(snapshots()).as("while a member uploads").isEqualTo(before);
       if (completes) {
-        succeed(group.getLast(), "");
+        finishBackup("wal");
       } else {
-        fail(group.getLast(), "kurve: the bucket is full");
+        failBackup("wal", "the bucket is full");
       }
     }
 
@@ -194,7 +195,7 @@ class SchedulesApiTest extends BackupFixture {
     run();
     Job files =
         jobs().stream().filter(job -> arguments(job).contains("fs")).findFirst().orElseThrow();
-    assertThat(podOf(files).getInitContainers().getFirst().getArgs())
+    assertThat(commands("files").getFirst())
         .contains(
             "--label=kurve.io/group-size=1",
             "--label=kurve.io/shared-with=%s/files:%s/alias".formatted(reports, tenant));
@@ -277,7 +278,7 @@ class SchedulesApiTest extends BackupFixture {
     succeed(backupJob(), "");
     for (int failures = 0; failures < 2; failures++) {
       run();
-      fail(backupJob(), "kurve: the bucket is full");
+      failBackup("data", "the bucket is full");
     }
     world.engine.poolIsFull = true;
 
@@ -349,12 +350,15 @@ class SchedulesApiTest extends BackupFixture {
     run();
     runPod(
         backupJob(),
-        "phase: Pending, initContainerStatuses: [{name: first, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
+        "phase: Running, containerStatuses: [{name: kurve, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
     world.podLog = "backing up v7@a: 256 MiB of 1 GiB (25 %)\n";
 
     world.backupPass();
     assertThat(entry("data").progress()).isEqualTo("256 MiB of 1 GiB (25 %)");
     assertThat(readiness().message()).endsWith(tenant + "/data: 256 MiB of 1 GiB (25 %)");
+    world.podLog += "verifying v7@a: 0 B of 1 GiB (0 %)\n";
+    world.backupPass();
+    assertThat(entry("data").progress()).isEqualTo("0 B of 1 GiB (0 %) verified");
 
     succeed(backupJob(), "");
     world.backupPass();
@@ -373,11 +377,7 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(snapshots()).containsExactly(slow, entry("data").lastSnapshot());
     assertThat(readiness().message()).contains("had not finished");
 
-    end(
-        backupJob(),
-        false,
-        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0}}}], containerStatuses: "
-            + ended(1, "kurve: no right to delete"));
+    fail(backupJob(), line(task("data"), 1, "no right to delete"));
     world.backupPass();
     assertThat(base()).as("a backup whose pruning has failed").isEqualTo(slow);
     assertThat(readiness().message()).contains("old backups were not deleted: no right to delete");
@@ -388,6 +388,7 @@ class SchedulesApiTest extends BackupFixture {
   @Tag("long")
   void ruleS16TheExitOfAProxyIsNotTheResultOfABackup() {
     world.admission = World::injectProxy;
+    useOlderImage();
     claim("data", handle("7"), "yes");
     schedule(BACKUPS);
     String failed =
@@ -424,7 +425,8 @@ class SchedulesApiTest extends BackupFixture {
 
   @Test
   @Tag("long")
-  void theWarningsOfASuccessfulBackupBecomeEvents() {
+  void anOlderImageRunsEachCommandInAContainerOfItsOwn() {
+    useOlderImage();
     claim("data", handle("7"), "yes");
     schedule(BACKUPS);
     run();
@@ -442,6 +444,120 @@ class SchedulesApiTest extends BackupFixture {
         .filteredOn(event -> "KurveSchedule".equals(event.getInvolvedObject().getKind()))
         .map(Event::getMessage)
         .contains("claim " + tenant + "/data: versioned");
+
+    run();
+    assertThat(steps().getFirst()).startsWith("backup", "create").doesNotContain("--small");
+    assertThat(arguments(backupJob())).startsWith("backup", "prune").endsWith("--keep=3");
+    end(
+        backupJob(),
+        false,
+        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0}}}], containerStatuses: "
+            + ended(1, "kurve: no right to delete"));
+    world.backupPass();
+    assertThat(base()).isEqualTo(entry("data").lastSnapshot());
+    assertThat(readiness().message()).contains("old backups were not deleted: no right to delete");
+  }
+
+  @Test
+  @Tag("long")
+  void oneJobBacksUpTenClaimsAlthoughTheOperatorDiesAtEveryWrite() {
+    List<String> names = backUpOnce(10);
+    world.dying = true;
+    run();
+
+    assertThat(backupJobs()).hasSize(1);
+    Job batch = backupJobs().getFirst();
+    assertThat(tasks(batch))
+        .hasSize(10)
+        .allSatisfy(task -> assertThat(task.commands().getFirst()).contains("--small", KEY_FILE));
+    assertThat(batch.getSpec().getBackoffLimit()).isZero();
+    assertThat(batch.getSpec().getPodFailurePolicy()).isNull();
+    world.podLog = tasks(batch).stream().map(this::success).collect(Collectors.joining());
+    succeed(batch, "");
+    world.backupPass();
+
+    assertThat(names).allMatch(this::isBackedUp);
+    assertThat(backupJobs()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void aClaimThatFailsOrStallsInABatchCostsNoOtherClaimItsBackup() {
+    backUpOnce(3);
+    run();
+    Job stalled = backupJobs().getFirst();
+    runPod(stalled, "phase: Running");
+    world.podLog = success(task("c0"), "versioned") + line(task("c1"), 0, "too large");
+    world.backupPass();
+    assertThat(isBackedUp("c0")).isTrue();
+    assertThat(events("c0")).contains("BackupWarning");
+    assertThat(backupJob().getMetadata().getAnnotations()).containsValue(tenant + "/c1");
+    assertThat(commands("c1").getFirst()).doesNotContain("--small");
+    finishBackup("c1");
+
+    run();
+    assertThat(backupJobs()).map(job -> tasks(job).size()).containsExactlyInAnyOrder(3, 2);
+
+    fail(stalled, "");
+    world.backupPass();
+    assertThat(backupJob().getMetadata().getAnnotations()).containsValue(tenant + "/c2");
+    assertThat(backupJobs()).map(Owned::name).doesNotContain(Owned.name(stalled));
+  }
+
+  @Test
+  @Tag("long")
+  void aBatchWhoseLogIsLostIsRepeatedByFourJobsAtATime() {
+    List<String> names = backUpOnce(5);
+    run();
+    succeed(backupJobs().getFirst(), "");
+    world.backupPass();
+    assertThat(backupJobs()).as("while the log may yet be read").hasSize(1);
+
+    world.later = Duration.ofMinutes(1);
+    world.backupPass();
+    assertThat(names).noneMatch(this::isBackedUp);
+    assertThat(backupJobs()).filteredOn(job -> !isBatch(job)).hasSize(4);
+
+    names.forEach(this::finishBackup);
+    assertThat(names).allMatch(this::isBackedUp);
+    assertThat(backupJobs()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void aBatchOnADeadNodeIsGivenUpAlthoughItsJobNeverEnds() {
+    List<String> names = backUpOnce(2);
+    run();
+    Job batch = backupJobs().getFirst();
+    runPod(batch, "phase: Running");
+    batch.setStatus(
+        parse(
+            "startTime: '%1$s', conditions: [{type: FailureTarget, status: 'True', lastTransitionTime: '%1$s'}]"
+                .formatted(Instant.now().truncatedTo(ChronoUnit.SECONDS)),
+            JobStatus.class));
+    world.admin.resource(batch).updateStatus();
+    world.backupPass();
+    assertThat(backupJobs()).as("while a live node would end the pod").hasSize(1);
+
+    world.later = Duration.ofMinutes(2);
+    world.backupPass();
+    assertThat(backupJobs()).hasSize(2).noneMatch(SchedulesApiTest::isBatch);
+    names.forEach(this::finishBackup);
+    assertThat(names).allMatch(this::isBackedUp);
+  }
+
+  @Test
+  @Tag("long")
+  void aBatchWaitsForTheSnapshotsOfItsRun() {
+    backUpOnce(2);
+    world.engine.slowSyncs = Set.of(new VolumeId(11));
+    run();
+    assertThat(backupJobs()).isEmpty();
+
+    world.engine.slowSyncs = Set.of();
+    world.backupPass();
+    world.backupPass();
+    assertThat(backupJobs()).map(job -> tasks(job).size()).containsExactly(2);
   }
 
   @Test
@@ -451,31 +567,28 @@ class SchedulesApiTest extends BackupFixture {
     schedule(
         "backups: {objectStore: main, encryptionKeySecret: key, verify: true, verifyInterval: 7d}");
     run();
-    assertThat(steps().getLast())
+    assertThat(commands("data").get(1))
         .startsWith("backup", "verify", entry("data").runningBackup())
         .contains(KEY_FILE);
-    end(
-        backupJob(),
-        false,
-        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0}}}, {name: check, state: {terminated: {exitCode: 8, message: 'kurve: damaged'}}}]");
+    fail(backupJob(), line(task("data"), 1, "damaged"));
     world.backupPass();
     assertThat(readiness().message()).endsWith("failed its verification: damaged");
     assertThat(entry("data").lastSuccess()).isNull();
     assertThat(Objects.requireNonNull(entry("data").lastVerification()).passed()).isFalse();
 
     run();
-    assertThat(steps()).hasSize(2);
-    assertThat(steps().getFirst()).contains("--full");
+    assertThat(commands("data")).hasSize(3);
+    assertThat(commands("data").getFirst()).contains("--full");
     succeed(backupJob(), "");
     run();
     assertThat(readiness().holds()).isTrue();
-    assertThat(steps()).as("within the interval").hasSize(1);
-    assertThat(steps().getFirst()).doesNotContain("--full");
+    assertThat(commands("data")).as("within the interval").hasSize(2);
+    assertThat(commands("data").getFirst()).doesNotContain("--full");
 
-    succeed(backupJob(), "");
+    finishBackup("data");
     world.later = Duration.ofDays(7);
     run();
-    assertThat(steps()).hasSize(2);
+    assertThat(commands("data")).hasSize(3);
     fail(backupJob(), "kurve: the bucket is full");
     world.backupPass();
     assertThat(Objects.requireNonNull(entry("data").lastVerification()).passed())
@@ -491,10 +604,11 @@ class SchedulesApiTest extends BackupFixture {
     schedule(BACKUPS);
     run();
     String first = entry("files").lastSnapshot();
-    assertThat(podOf(backupJob()).getInitContainers().getFirst().getArgs())
+    assertThat(arguments(backupJob())).startsWith("fs", "backup", "batch");
+    assertThat(commands("files").getFirst())
         .startsWith("fs", "backup", "create", first)
         .contains("--label=kurve.io/claim=files", KEY_FILE);
-    assertThat(arguments(backupJob())).startsWith("fs", "backup", "prune", "files");
+    assertThat(commands("files").getLast()).startsWith("fs", "backup", "prune", "files");
     succeed(backupJob(), "");
     world.backupPass();
 
@@ -828,7 +942,76 @@ class SchedulesApiTest extends BackupFixture {
     return found.getFirst();
   }
 
-  /** The commands that the backup's Job runs before it prunes. */
+  private List<Job> backupJobs() {
+    return jobs().stream().filter(job -> Owned.name(job).startsWith("backup")).toList();
+  }
+
+  private static boolean isBatch(Job job) {
+    return arguments(job).contains("--small");
+  }
+
+  private Stream<BatchTask> tasksOf(Job job, String claim) {
+    return tasks(job).stream()
+        .filter(task -> task.commands().getFirst().contains("--label=kurve.io/claim=" + claim));
+  }
+
+  /** The claim's own Job, or else its batch. */
+  private Job jobOf(String claim) {
+    return backupJobs().stream()
+        .filter(job -> tasksOf(job, claim).findAny().isPresent())
+        .min(Comparator.comparing(SchedulesApiTest::isBatch))
+        .orElseThrow();
+  }
+
+  private BatchTask task(String claim) {
+    return tasksOf(jobOf(claim), claim).findFirst().orElseThrow();
+  }
+
+  private List<List<String>> commands(String claim) {
+    return task(claim).commands();
+  }
+
+  private void print(Job batch, String line) {
+    world.podLog += line;
+    runPod(batch, "phase: Running");
+  }
+
+  private void finishBackup(String claim) {
+    Job job = jobOf(claim);
+    if (isBatch(job)) {
+      print(job, success(task(claim)));
+    } else {
+      succeed(job, success(task(claim)));
+    }
+    world.backupPass();
+    world.backupPass();
+  }
+
+  /** The backup fails in its batch, if it has one, and then in its own Job. */
+  private void failBackup(String claim, String error) {
+    if (isBatch(jobOf(claim))) {
+      print(jobOf(claim), line(task(claim), 0, error));
+      world.backupPass();
+    }
+    fail(jobOf(claim), line(task(claim), 0, error));
+  }
+
+  /** Returns the names of the new claims. */
+  private List<String> backUpOnce(int claims) {
+    List<String> names = IntStream.range(0, claims).mapToObj(number -> "c" + number).toList();
+    names.forEach(name -> claim(name, handle(String.valueOf(10 + names.indexOf(name))), "yes"));
+    schedule(BACKUPS);
+    run();
+    assertThat(backupJobs()).hasSize(Math.min(4, claims)).noneMatch(SchedulesApiTest::isBatch);
+    names.forEach(this::finishBackup);
+    return names;
+  }
+
+  private boolean isBackedUp(String claim) {
+    return entry(claim).state() == ClaimState.Succeeded;
+  }
+
+  /** The commands that an older image's Job runs before it prunes. */
   private List<List<String>> steps() {
     return podOf(backupJob()).getInitContainers().stream().map(step -> step.getArgs()).toList();
   }
