@@ -14,17 +14,14 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.volume.VolumeCache;
+import io.kurve.testkit.log.Conditions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 @Tag("long")
 class MirrorsApiTest extends WorldFixture {
@@ -208,12 +205,11 @@ class MirrorsApiTest extends WorldFixture {
   }
 
   @Test
-  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void theCacheFollowsKubernetesAndTheMirrorsOfADeletedClusterGo() {
     ready();
     addVolumes(2);
     try (VolumeCache cache = new VolumeCache(world.admin)) {
-      await(() -> cache.objects().map(List::size).equals(Optional.of(2)));
+      awaitSize(cache, 2);
       List<KurveVolume> cached = cache.objects().orElseThrow();
       assertThat(cached.getFirst().getMetadata().getManagedFields()).isEmpty();
 
@@ -223,7 +219,7 @@ class MirrorsApiTest extends WorldFixture {
       world.patch(KurveVolume.class, takenOver, "{'metadata':{'labels':null}}");
       world.mirrorRound(cached);
 
-      await(() -> cache.objects().orElseThrow().size() == 1);
+      awaitSize(cache, 1);
       assertThat(world.volumes()).map(Owned::name).containsExactly(takenOver);
     }
   }
@@ -241,11 +237,11 @@ class MirrorsApiTest extends WorldFixture {
     assertThat(world.volumes()).isEmpty();
   }
 
-  private static void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean() && !Thread.currentThread().isInterrupted()) {
-      LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
-    }
-    assertThat(condition.getAsBoolean()).isTrue();
+  private static void awaitSize(VolumeCache cache, int size) {
+    Conditions.await(
+        "the cache has " + size + " objects",
+        Duration.ofMinutes(2),
+        () -> cache.objects().map(List::size).equals(Optional.of(size)));
   }
 
   private String nameOf(int volume) {
