@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -120,16 +121,30 @@ public final class Roll {
    */
   private List<Pod> replacedTogetherWith(Pod next, List<Pod> outdated) {
     List<Pod> chunkservers = reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER);
-    Set<String> outdatedNames = outdated.stream().map(Owned::name).collect(Collectors.toSet());
     if (domain(next).isEmpty()
         || !chunkservers.stream().allMatch(Pods::isReady)
-        || chunkservers.stream().map(Owned::name).allMatch(outdatedNames::contains)) {
+        || !hasReplacedOneOf(chunkservers, outdated)) {
       return List.of();
     }
     return outdated.stream()
         .filter(pod -> !Owned.name(pod).equals(Owned.name(next)))
         .filter(pod -> domain(pod).equals(domain(next)) && host(pod).equals(host(next)))
         .toList();
+  }
+
+  /**
+   * Whether this roll has replaced a chunkserver. A pod that matches its template is no proof on
+   * its own, because a change may not affect every chunkserver. After a replacement, the roll has
+   * asked for a permit, and the youngest chunkserver is not outdated.
+   */
+  private boolean hasReplacedOneOf(List<Pod> chunkservers, List<Pod> outdated) {
+    Set<String> outdatedNames = outdated.stream().map(Owned::name).collect(Collectors.toSet());
+    Predicate<Pod> isCurrent = pod -> !outdatedNames.contains(Owned.name(pod));
+    // Creation times are whole seconds, so the current pod wins a tie.
+    Comparator<Pod> byCreation =
+        Comparator.comparing((Pod pod) -> Instant.parse(pod.getMetadata().getCreationTimestamp()))
+            .thenComparing(isCurrent::test);
+    return stopping.isPresent() && isCurrent.test(Collections.max(chunkservers, byCreation));
   }
 
   /** The node that runs the pod. A chunkserver on a claim is not pinned to one. */

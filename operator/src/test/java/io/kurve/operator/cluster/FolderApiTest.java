@@ -15,6 +15,7 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -93,6 +94,20 @@ class FolderApiTest extends WorldFixture {
     assertThat(world.condition(ClusterConditions.DISKS_FOUND).message())
         .contains(world.node(1), "tmpfs");
     assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
+  void aFileThatAChangeDoesNotAffectIsNoProofOfTheNewTemplate() {
+    world.plug(1, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
+    world.plug(2, planned(1, Optional.empty()));
+    world.passes(6);
+    assertThat(world.pods(PodRole.CHUNKSERVER)).hasSize(5).allMatch(Pods::isReady);
+
+    world.broken = pod -> pod.contains("chunkserver");
+    world.change("{'chunkservers':{'nonRoot':true}}");
+    world.passes(6);
+
+    assertThat(world.pods(PodRole.CHUNKSERVER)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
   }
 
   private ClusterId id() {
