@@ -95,15 +95,16 @@ public final class Mirrors {
     Optional<ClusterStatus> status = Answer.of(mds.inspection().status()).value();
     Optional<List<Pool>> pools =
         status.flatMap(_ -> Answer.orNoneIfUnsupported(Answer.of(mds.pools().listPools())));
+    VolumeSurvey survey = surveyOf(cluster);
+    // Users' KurveVolumes show this health too, also if a later call fails.
+    pools.ifPresent(
+        known -> survey.refreshHealth(status.orElseThrow(), known, context.clock().instant()));
     Optional<List<SharedFileSystem>> fileSystems =
         pools.flatMap(
             _ -> Answer.orNoneIfUnsupported(Answer.of(mds.fileSystems().listFileSystems())));
     return fileSystems
         .flatMap(_ -> Answer.of(mds.provisioning().allProvisioned()).value())
         .map(volumes -> {
-          VolumeSurvey survey = surveyOf(cluster);
-          survey.refreshHealth(
-              status.orElseThrow(), pools.orElseThrow(), context.clock().instant());
           survey.refreshUsage(cluster, volumes.size());
           return Stream.concat(
                   volumes.stream().map(volume -> VolumeView.of(cluster.id(), volume, survey)),

@@ -149,6 +149,8 @@ public final class FakeEngine implements Engine {
   Runnable beforeFence = () -> {};
   int replicas = 3;
   Runnable beforePermit = () -> {};
+
+  Runnable beforeVolumeList = () -> {};
   StopAnswer permit = new StopAnswer.Permitted(Duration.ofMinutes(10));
   VolumePolicy policy = VolumePolicy.STANDARD;
   long usedBytesPerDisk;
@@ -374,7 +376,10 @@ public final class FakeEngine implements Engine {
         requireNewMds();
         yield new ScrubStatus(scrubPolicy, true, List.of(), scrubProblems, scrubNotices);
       }
-      case "allProvisioned" -> List.copyOf(volumes.values());
+      case "allProvisioned" -> {
+        beforeVolumeList.run();
+        yield List.copyOf(volumes.values());
+      }
       case "listFileSystems" -> {
         requireNewMds();
         yield List.copyOf(fileSystems.values());

@@ -2,6 +2,8 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.FailureDomain;
@@ -176,6 +178,25 @@ class MirrorsApiTest extends WorldFixture {
 
     assertThat(world.engine.usageSurveys).isOne();
     assertThat(world.volumes()).map(one -> one.getStatus().used()).containsExactly("3Mi");
+  }
+
+  @Test
+  void aUsersVolumeShowsAStallWhileTheVolumesCannotBeListed() {
+    ready();
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %1$s}, spec: {pool: %1$s, size: 32Mi}}"
+            .formatted(world.name));
+    world.userVolumes().reconcile(world.name);
+    world.engine.beforeVolumeList =
+        () -> {
+          throw new KurveException(ErrorCode.UNAVAILABLE, "the list took too long", "");
+        };
+
+    setHealth(Health.STALLED);
+    writesOfRounds(5);
+    world.userVolumes().reconcile(world.name);
+
+    assertThat(reason()).isEqualTo(Reason.Stalled);
   }
 
   @Test
