@@ -11,7 +11,7 @@ run=$e2e/.run
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kurve
 # Checkouts that give their networks different names can run the API tests beside a cluster.
 net=${KURVE_E2E_NET:-kurve-e2e}
-# cluster_has ordinary|ipv6: whether e2e/up was given that option.
+# cluster_has ordinary|ipv6|simulated: whether e2e/up was given that option.
 cluster_has() { [[ " $(cat "$run/options" 2>/dev/null) " == *" $1 "* ]]; }
 
 # Node N has the address $gateway followed by N. $gateway_host is for URLs.

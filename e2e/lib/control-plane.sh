@@ -4,6 +4,7 @@
 daemon() {
   setsid nsenter --net=/run/netns/$net "${@:2}" >>"$run/log/$1.log" 2>&1 </dev/null &
   remember "$1" $!
+  disown
 }
 
 # account NAME USER GROUP: a token, and a kubeconfig with it.
@@ -71,12 +72,22 @@ start_api_daemons() {
   within 120 "the API server is ready" kubectl get --raw /readyz
 }
 
-start_controllers() {
-  local keys=$run/keys timers=()
-  cluster_has ordinary || timers=(--node-monitor-grace-period 30s)
+start_controller_manager() {
+  local keys=$run/keys options=()
+  if cluster_has simulated; then
+    # At the default rate, the pods of 1,000 StatefulSets alone would take minutes.
+    options=(--kube-api-qps 200 --kube-api-burst 200)
+  elif ! cluster_has ordinary; then
+    options=(--node-monitor-grace-period 30s)
+  fi
   daemon controllers "$tools/kube-controller-manager" --kubeconfig "$keys/controllers.kubeconfig" --secure-port 0 \
     --leader-elect=false --use-service-account-credentials --service-account-private-key-file "$keys/accounts.key" \
-    --root-ca-file "$keys/apiserver.crt" "${timers[@]}" --flex-volume-plugin-dir "$run/flex"
+    --root-ca-file "$keys/apiserver.crt" "${options[@]}" --flex-volume-plugin-dir "$run/flex"
+}
+
+start_controllers() {
+  local keys=$run/keys
+  start_controller_manager
   daemon scheduler "$tools/kube-scheduler" --kubeconfig "$keys/scheduler.kubeconfig" --secure-port 0 --leader-elect=false
   if cluster_has ordinary; then
     sed "s|DNS_SERVICE|$dns_service|" "$e2e/lib/dns.yaml" | kubectl apply --filename - >/dev/null

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /** {@code build/parts} leaves out no long test and no scenario, and runs none twice. */
 final class PartsTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final List<String> CLUSTERS = List.of("Disabled", "Optional", "Required", "bare");
+  private static final List<String> CLUSTERS =
+      List.of("Disabled", "Optional", "Required", "bare", "simulated");
 
   /**
    * @param share what follows the name's {@code @}; empty if the part runs all of it
