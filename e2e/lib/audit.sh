@@ -4,11 +4,11 @@
 audit_log=$run/log/audit.log
 
 # A position in the log, for the functions below.
-audit_mark() { wc -l <"$audit_log"; }
+audit_mark() { stat --format %s "$audit_log"; }
 
 # requests_since MARK: prints "SECOND VERB RESOURCE[/SUBRESOURCE] NAME STATUS" for each request. Each page of a list is a request.
 requests_since() {
-  tail -n "+$(($1 + 1))" "$audit_log" | awk '
+  tail -c "+$(($1 + 1))" "$audit_log" | awk '
     function text(json, key) {
       return match(json, "\"" key "\":\"[^\"]+") ? substr(json, RSTART + length(key) + 4, RLENGTH - length(key) - 4) : "-"
     }
