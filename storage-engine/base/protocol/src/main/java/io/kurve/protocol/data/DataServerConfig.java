@@ -17,10 +17,13 @@ public record DataServerConfig(
     Duration handshakeTime,
     Duration silenceTime) {
 
+  /** Each of 200 nodes may open several connections, and Raft peers need theirs besides. */
+  private static final int MAX_CONNECTIONS = 8192;
+
   /** On the given address, with limits that suit a chunkserver. */
   public static DataServerConfig on(HostAndPort bind) {
     return new DataServerConfig(
-        bind, 1, 1024, 1024, 64L << 20, Duration.ofSeconds(30), Duration.ofSeconds(60));
+        bind, 1, MAX_CONNECTIONS, 1024, 64L << 20, Duration.ofSeconds(30), Duration.ofSeconds(60));
   }
 
   public DataServerConfig withThreads(int count) {

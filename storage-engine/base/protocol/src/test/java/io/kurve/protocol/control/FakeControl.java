@@ -71,7 +71,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Writes down what it was asked and answers with the samples. */
-final class FakeControl {
+public final class FakeControl {
   volatile List<VolumeUse> volumeList = List.of(Samples.USE);
   final RecordedCalls fileSystems = new RecordedCalls();
   final RecordedCalls snapshots = new RecordedCalls();
@@ -384,7 +384,7 @@ final class FakeControl {
     }
   }
 
-  MdsServices mds() {
+  public MdsServices mds() {
     return new MdsServices(
         new Metadata(),
         new Volumes(),
