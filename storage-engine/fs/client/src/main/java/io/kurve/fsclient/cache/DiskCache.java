@@ -10,6 +10,8 @@ import io.kurve.fsprotocol.v1.Slice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -20,8 +22,12 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +41,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class DiskCache {
   private static final Logger LOG = LoggerFactory.getLogger(DiskCache.class);
-  private static final int MOST_FILES = 200_000;
+
+  /** Neither a small heap nor a small budget lowers the limit on files below this. */
+  private static final int MIN_FILE_LIMIT = 200_000;
+
+  /** A file takes about 150 bytes of heap, so the cache gets a seventh of the heap. */
+  private static final int HEAP_BYTES_PER_FILE = 1 << 10;
+
+  /** ext4 has one inode for so many bytes, and the kubelet evicts pods when inodes run out. */
+  private static final int BUDGET_BYTES_PER_FILE = 16 << 10;
+
+  private static final Comparator<Found> LEAST_RECENT_FIRST =
+      Comparator.comparingLong(Found::accessedNanos);
   private static final Duration MAX_IDLE_IN_MEMORY = Duration.ofMinutes(2);
 
   /** In a smaller cache, what is fetched ahead would be trimmed before it is read. */
@@ -49,10 +66,11 @@ public final class DiskCache {
 
   private record Cached(long parts, long bytes) {}
 
-  private record Found(String name, BasicFileAttributes file) {}
+  private record Found(String name, long accessedNanos, long bytes) {}
 
   private final Path folder;
   private final long limitBytes;
+  private final long maxFilesInHeap;
   private final Supplier<DiskSpace> disk;
   private final ReadAheadMemory memory;
   private final FetchBudget fetches;
@@ -69,12 +87,14 @@ public final class DiskCache {
   public DiskCache(
       Path folder,
       long limitBytes,
+      long heapBytes,
       Supplier<DiskSpace> disk,
       ReadAheadMemory memory,
       FetchBudget fetches,
       ClientMetrics metrics) {
     this.folder = folder;
     this.limitBytes = limitBytes;
+    this.maxFilesInHeap = Math.max(MIN_FILE_LIMIT, heapBytes / HEAP_BYTES_PER_FILE);
     this.disk = disk;
     this.memory = memory;
     this.fetches = fetches;
@@ -84,31 +104,61 @@ public final class DiskCache {
 
   /** Takes over the files of earlier processes, as the least recently used. */
   public void load() {
-    List<Found> found = new ArrayList<>();
-    try {
-      for (Path file : Folders.list(folder)) {
-        try {
-          BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-          found.add(new Found(file.getFileName().toString(), attributes));
-        } catch (NoSuchFileException e) {
-          LOG.debug("{} was trimmed meanwhile", file, e);
-        }
-      }
-    } catch (IOException e) {
-      LOG.warn("{}", Folders.failure(folder, e).oneLine());
-    }
-    found.sort(Comparator.comparing((Found old) -> old.file().lastAccessTime()).reversed());
-    for (Found old : found) {
+    List<Found> found = new ArrayList<>(mostRecentlyUsed());
+    found.sort(LEAST_RECENT_FIRST);
+    // The list shrinks as the map grows, because the heap need not hold both.
+    while (!found.isEmpty()) {
+      Found old = found.removeLast();
       synchronized (this) {
         if (!files.containsKey(old.name())) {
-          Cached cached = new Cached(-1L, onDisk(old.file().size()));
-          files.putFirst(old.name(), cached);
-          cachedBytes += cached.bytes();
+          files.putFirst(old.name(), new Cached(-1L, old.bytes()));
+          cachedBytes += old.bytes();
           metrics.readCacheSize(cachedBytes);
         }
       }
     }
     refresh();
+  }
+
+  /** Deletes the files that exceed the heap's limit, as a process with more heap leaves them. */
+  private Queue<Found> mostRecentlyUsed() {
+    Queue<Found> found = new PriorityQueue<>(LEAST_RECENT_FIRST);
+    try (DirectoryStream<Path> listing = Files.newDirectoryStream(folder)) {
+      for (Path file : listing) {
+        describe(file).ifPresent(found::add);
+        if (found.size() > maxFilesInHeap) {
+          deleteUnlessKnown(found.remove().name());
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn("{}", Folders.failure(folder, e).oneLine());
+    } catch (DirectoryIteratorException e) {
+      LOG.warn("{}", Folders.failure(folder, Objects.requireNonNull(e.getCause())).oneLine());
+    }
+    return found;
+  }
+
+  private static Optional<Found> describe(Path file) throws IOException {
+    try {
+      BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+      return Optional.of(
+          new Found(
+              file.getFileName().toString(),
+              attributes.lastAccessTime().to(TimeUnit.NANOSECONDS),
+              onDisk(attributes.size())));
+    } catch (NoSuchFileException e) {
+      LOG.debug("{} was trimmed meanwhile", file, e);
+      return Optional.empty();
+    }
+  }
+
+  private void deleteUnlessKnown(String name) {
+    synchronized (this) {
+      if (files.containsKey(name)) {
+        return;
+      }
+    }
+    delete(name);
   }
 
   /** Adapts the cache to the disk's free space. */
@@ -263,8 +313,10 @@ public final class DiskCache {
   public void trim() {
     List<String> victims = new ArrayList<>(0);
     synchronized (this) {
+      long maxFiles =
+          Math.clamp(budgetBytes / BUDGET_BYTES_PER_FILE, MIN_FILE_LIMIT, maxFilesInHeap);
       while (!files.isEmpty()
-          && (cachedBytes + pendingBytes > budgetBytes || files.size() > MOST_FILES)) {
+          && (cachedBytes + pendingBytes > budgetBytes || files.size() > maxFiles)) {
         victims.add(files.firstEntry().getKey());
         forget(victims.getLast());
       }

@@ -117,15 +117,14 @@ public final class CachedMounts implements Mounts {
     this.timers = timers;
     this.clock = clock;
     this.metrics = new ClientMetrics(registry);
-    ReadAheadMemory memory =
-        new ReadAheadMemory(Runtime.getRuntime().maxMemory(), timers::nanoTime);
-    FetchBudget fetches = new FetchBudget(Runtime.getRuntime().maxMemory());
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    ReadAheadMemory memory = new ReadAheadMemory(heapBytes, timers::nanoTime);
+    FetchBudget fetches = new FetchBudget(heapBytes);
     try {
       Folders.create(MountFolder.mounts(root));
       Folders.create(MountFolder.lost(root));
-      cache =
-          new DiskCache(
-              Folders.create(root.resolve("read")), limitBytes, disk, memory, fetches, metrics);
+      Path read = Folders.create(root.resolve("read"));
+      cache = new DiskCache(read, limitBytes, heapBytes, disk, memory, fetches, metrics);
     } catch (IOException e) {
       throw Folders.failure(root, e);
     }
