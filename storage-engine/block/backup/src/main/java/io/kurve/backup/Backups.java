@@ -103,6 +103,20 @@ public final class Backups implements StoredBackups {
         names -> read.accept(catalog.entries(names)), () -> catalog.forEachBatch(read));
   }
 
+  /** Reads backups again that were complete, without listing the catalog. */
+  List<Backup> readAgain(List<BackupSummary> backups) {
+    Set<Catalog.Mark> marks = Set.of(Catalog.Mark.START, Catalog.Mark.MANIFEST);
+    return parts
+        .join(
+            catalog.describe(
+                backups.stream()
+                    .map(one -> new Catalog.Entry(one.id(), one.name(), marks))
+                    .toList()))
+        .stream()
+        .map(Catalog.Described::backup)
+        .toList();
+  }
+
   /**
    * A backup without a readable record has neither labels nor a time, so no filter finds it.
    *

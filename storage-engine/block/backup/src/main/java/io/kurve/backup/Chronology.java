@@ -6,6 +6,7 @@ import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.core.unit.Moment;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,38 +29,58 @@ import java.util.stream.Stream;
  * </ul>
  */
 public final class Chronology {
-  private static final Comparator<Description> BY_DATE =
-      Comparator.comparing(Chronology::date).thenComparing(Description::id);
+  private static final String IN_FUTURE =
+      ", which is in the future — check the clocks, and delete that backup once a later one exists";
 
   /** The members of a group have the same value, so they stay together. */
-  private record Cut(ClusterId cluster, Instant taken) {
-    static Cut of(Description backup) {
-      return new Cut(backup.source().cluster(), date(backup));
+  private record Cut(ClusterId cluster, long takenMillis) {
+    static Cut of(BackupSummary backup) {
+      return new Cut(backup.cluster(), backup.takenMillis());
     }
   }
 
   private final Instant now;
-  private final List<Description> byDate;
+  private final List<BackupSummary> byDate;
 
   /** For each misdated cut, the earliest date of a backup that came after it. */
   private final Map<Cut, Instant> corrected = new HashMap<>();
 
   /** For each such later backup, the misdated one with the latest date. */
-  private final Map<Description, Description> overtaken = new LinkedHashMap<>();
+  private final Map<BackupSummary, BackupSummary> overtaken = new LinkedHashMap<>();
 
   public Chronology(List<Backup> backups, Instant now) {
+    this(backups.stream().filter(one -> one.description().isPresent()).map(BackupSummary::of), now);
+  }
+
+  Chronology(Stream<BackupSummary> backups, Instant now) {
     this.now = now;
-    this.byDate =
-        backups.stream().flatMap(backup -> backup.description().stream()).sorted(BY_DATE).toList();
+    this.byDate = backups.sorted(BackupSummary.BY_TIME).toList();
     Map<ClusterId, Long> highestSnapshots = new HashMap<>();
-    for (Description backup : byDate) {
-      long snapshot = backup.source().snapshot().value();
-      long highest = highestSnapshots.merge(backup.source().cluster(), snapshot, Math::max);
-      // Otherwise two signs are impossible, and the search would only cost time.
-      if (snapshot < highest || isInFuture(backup)) {
-        correct(backup);
+    // The positions of the backups whose ids are higher than all ids before them.
+    List<Integer> highestIds = new ArrayList<>();
+    for (int position = 0; position < byDate.size(); position++) {
+      BackupSummary backup = byDate.get(position);
+      long highest = highestSnapshots.merge(backup.cluster(), backup.snapshotId(), Math::max);
+      int firstHigher = firstWithHigherId(highestIds, position);
+      if (firstHigher == position) {
+        highestIds.add(position);
+      }
+      // Elsewhere two signs are impossible, and a search would take hours in a large bucket.
+      if (isInFuture(backup)) {
+        correct(backup, backup.snapshotId() < highest ? 0 : firstHigher);
+      } else if (backup.snapshotId() < highest) {
+        correct(backup, firstHigher);
       }
     }
+  }
+
+  /** The first position whose id is at least as high as the id at this one. */
+  private int firstWithHigherId(List<Integer> highestIds, int position) {
+    int found =
+        Collections.binarySearch(
+            highestIds, position, Comparator.comparing(byDate::get, BackupSummary.BY_ID));
+    int index = found < 0 ? -found - 1 : found;
+    return index < highestIds.size() ? highestIds.get(index) : position;
   }
 
   /** A chronology that does not depend on this host's clock, because no date is in its future. */
@@ -67,42 +88,39 @@ public final class Chronology {
     return new Chronology(backups, Instant.MAX.minus(BackupDates.MAX_CLOCK_SKEW));
   }
 
-  private void correct(Description backup) {
-    byDate.stream()
-        .takeWhile(other -> date(other).isBefore(date(backup)))
+  private void correct(BackupSummary backup, int from) {
+    byDate.subList(from, byDate.size()).stream()
+        .takeWhile(other -> other.takenMillis() < backup.takenMillis())
         .filter(other -> cameBefore(backup, other))
         .findFirst()
         .ifPresent(later -> {
-          corrected.merge(Cut.of(backup), date(later), (a, b) -> a.isBefore(b) ? a : b);
+          corrected.merge(Cut.of(backup), later.taken(), (a, b) -> a.isBefore(b) ? a : b);
           overtaken.put(later, backup);
         });
   }
 
-  private boolean cameBefore(Description backup, Description other) {
-    return Stream.of(
-                backup.source().cluster().equals(other.source().cluster())
-                    && backup.source().snapshot().compareTo(other.source().snapshot()) < 0,
-                backup.id().compareTo(other.id()) < 0,
-                isInFuture(backup) && !isInFuture(other) && areOfSameData(backup, other))
-            .filter(Boolean::booleanValue)
-            .count()
-        >= 2;
+  private boolean cameBefore(BackupSummary backup, BackupSummary other) {
+    boolean bySnapshot =
+        backup.snapshotId() < other.snapshotId() && backup.cluster().equals(other.cluster());
+    boolean byId = BackupSummary.BY_ID.compare(backup, other) < 0;
+    return (bySnapshot && byId)
+        || ((bySnapshot || byId)
+            && isInFuture(backup)
+            && !isInFuture(other)
+            && areOfSameData(backup, other));
   }
 
-  private static boolean areOfSameData(Description one, Description other) {
-    return one.name().volume().equals(other.name().volume())
+  private static boolean areOfSameData(BackupSummary one, BackupSummary other) {
+    Map<String, String> labels = one.series().labels();
+    return one.volume().equals(other.volume())
         || Stream.of(BackupLabelKeys.NAMESPACE, BackupLabelKeys.CLAIM)
             .allMatch(key ->
-                one.labels().containsKey(key)
-                    && Objects.equals(one.labels().get(key), other.labels().get(key)));
+                labels.containsKey(key)
+                    && Objects.equals(labels.get(key), other.series().labels().get(key)));
   }
 
-  private static Instant date(Description backup) {
-    return backup.source().taken();
-  }
-
-  private boolean isInFuture(Description backup) {
-    return BackupDates.isInFuture(date(backup), now);
+  private boolean isInFuture(BackupSummary backup) {
+    return BackupDates.isInFuture(backup.taken(), now);
   }
 
   boolean hasPassed(Instant time) {
@@ -111,41 +129,49 @@ public final class Chronology {
 
   /** Oldest first, beginning with the backups that have no readable record. */
   public Comparator<Backup> order() {
-    Comparator<Description> order =
-        Comparator.comparing((Description one) -> corrected.getOrDefault(Cut.of(one), date(one)))
-            .thenComparing(one -> !corrected.containsKey(Cut.of(one)))
-            .thenComparing(one -> one.source().snapshot())
-            .thenComparing(Description::id);
+    Comparator<Backup> order = Comparator.comparing(BackupSummary::of, summaryOrder());
     return (a, b) ->
         a.description().isPresent() && b.description().isPresent()
-            ? order.compare(a.description().get(), b.description().get())
+            ? order.compare(a, b)
             : Boolean.compare(a.description().isPresent(), b.description().isPresent());
+  }
+
+  Comparator<BackupSummary> summaryOrder() {
+    return Comparator.comparing(
+            (BackupSummary one) -> corrected.getOrDefault(Cut.of(one), one.taken()))
+        .thenComparing(one -> !corrected.containsKey(Cut.of(one)))
+        .thenComparingLong(BackupSummary::snapshotId)
+        .thenComparing(BackupSummary.BY_ID);
   }
 
   /** Names the backups with wrong dates. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
-    byDate.forEach(backup -> futureWarning(backup, now).ifPresent(warnings::add));
+    byDate.stream()
+        .filter(this::isInFuture)
+        .forEach(backup -> warnings.add(dated(backup) + IN_FUTURE));
     overtaken.forEach((later, earlier) -> {
-      if (!isInFuture(earlier) && BackupDates.isInFuture(date(earlier), date(later))) {
+      if (!isInFuture(earlier) && BackupDates.isInFuture(earlier.taken(), later.taken())) {
         warnings.add(
             "%s, but is older than backup %s, which is dated %s — check the clocks"
-                .formatted(dated(earlier), later.name(), Moment.toHuman(date(later))));
+                .formatted(dated(earlier), later.name(), Moment.toHuman(later.taken())));
       }
     });
     return warnings;
   }
 
   static Optional<String> futureWarning(Description backup, Instant now) {
-    return BackupDates.isInFuture(date(backup), now)
-        ? Optional.of(
-            dated(backup)
-                + ", which is in the future — check the clocks, and delete that backup once a later one exists")
+    Instant taken = backup.source().taken();
+    return BackupDates.isInFuture(taken, now)
+        ? Optional.of(dated(backup.name(), backup.id(), taken) + IN_FUTURE)
         : Optional.empty();
   }
 
-  private static String dated(Description backup) {
-    return "backup %s (%s) is dated %s"
-        .formatted(backup.name(), backup.id(), Moment.toHuman(date(backup)));
+  private static String dated(BackupSummary backup) {
+    return dated(backup.name(), backup.id(), backup.taken());
+  }
+
+  private static String dated(BackupName name, BackupId id, Instant taken) {
+    return "backup %s (%s) is dated %s".formatted(name, id, Moment.toHuman(taken));
   }
 }

@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -43,22 +45,6 @@ public final class ClaimBackups {
     public Description.Source source() {
       return description().source();
     }
-
-    String schedule() {
-      return label(BackupLabelKeys.SCHEDULE);
-    }
-
-    boolean isOfClaim() {
-      return !namespace().isEmpty() && !claim().isEmpty();
-    }
-
-    boolean isGrouped() {
-      return !label(BackupLabelKeys.GROUP_SIZE).isEmpty();
-    }
-
-    private String group() {
-      return schedule() + " " + source().taken();
-    }
   }
 
   public enum State {
@@ -72,11 +58,15 @@ public final class ClaimBackups {
   /**
    * @param backup present if the claim is restorable
    */
-  public record Choice(String namespace, String claim, State state, Optional<Candidate> backup) {}
+  public record Choice<B>(String namespace, String claim, State state, Optional<B> backup) {
+    <R> Choice<R> map(Function<B, R> function) {
+      return new Choice<>(namespace, claim, state, backup.map(function));
+    }
+  }
 
-  static final Comparator<Candidate> BY_TIME =
-      Comparator.comparing((Candidate one) -> one.source().taken())
-          .thenComparing(one -> one.backup().id());
+  /** Within a namespace, the members of a group are equal in this order. */
+  private static final Comparator<BackupSummary> BY_GROUP =
+      Comparator.comparing(BackupSummary::schedule).thenComparingLong(BackupSummary::takenMillis);
 
   /**
    * Chooses the backups that were really made last, by namespace and claim. For a time in the past
@@ -85,78 +75,96 @@ public final class ClaimBackups {
    * @param all without those whose date is after {@code asOf}
    * @throws KurveException INVALID_ARGUMENT if a person must choose a cluster or a schedule
    */
-  public static List<Choice> choose(
-      List<Candidate> all, Chronology chronology, Optional<Instant> asOf) {
+  static List<Choice<BackupSummary>> choose(
+      List<BackupSummary> all, Chronology chronology, Optional<Instant> asOf) {
     return choose(
         all,
         asOf.filter(chronology::hasPassed).isPresent()
-            ? BY_TIME
-            : Comparator.comparing(Candidate::backup, chronology.order()));
+            ? BackupSummary.BY_TIME
+            : chronology.summaryOrder());
   }
 
-  private static List<Choice> choose(List<Candidate> all, Comparator<Candidate> order) {
-    List<Choice> choices = new ArrayList<>();
-    by(all.stream().filter(Candidate::isOfClaim).toList(), Candidate::namespace)
+  private static List<Choice<BackupSummary>> choose(
+      List<BackupSummary> all, Comparator<BackupSummary> order) {
+    List<Choice<BackupSummary>> choices = new ArrayList<>();
+    by(all.stream().filter(BackupSummary::isOfClaim).toList(), BackupSummary::namespace)
         .forEach((namespace, backups) -> {
           requireOne(
               backups,
-              one -> one.source().cluster().toString(),
+              one -> one.cluster().toString(),
               "namespace " + namespace + " has backups of several clusters",
               "choose one with --source-cluster ID, or with source.clusterId in a KurveRestore");
-          List<Candidate> usable = usable(backups);
-          by(backups, Candidate::claim)
-              .forEach((claim, own) -> choices.add(choose(namespace, claim, own, usable, order)));
+          List<BackupSummary> usable = usable(backups);
+          Map<String, BackupSummary> ofClaims = newestBy(usable, BackupSummary::claim, order);
+          Map<String, BackupSummary> ofSchedules = newestBy(usable, BackupSummary::schedule, order);
+          by(backups, BackupSummary::claim)
+              .forEach((claim, own) ->
+                  choices.add(choose(own, Optional.ofNullable(ofClaims.get(claim)), ofSchedules)));
         });
     return choices;
   }
 
-  private static Choice choose(
-      String namespace,
-      String claim,
-      List<Candidate> own,
-      List<Candidate> usable,
-      Comparator<Candidate> order) {
-    if (own.stream().anyMatch(Candidate::isGrouped)) {
+  /**
+   * @param own all backups of one claim
+   * @param newest the newest of them that is usable
+   * @param ofSchedules the newest usable backup of each schedule in the claim's namespace
+   */
+  private static Choice<BackupSummary> choose(
+      List<BackupSummary> own,
+      Optional<BackupSummary> newest,
+      Map<String, BackupSummary> ofSchedules) {
+    String namespace = own.getFirst().namespace();
+    String claim = own.getFirst().claim();
+    if (own.stream().anyMatch(BackupSummary::isGrouped)) {
       requireOne(
           own,
-          Candidate::schedule,
+          BackupSummary::schedule,
           "claim " + namespace + "/" + claim + " has backups of a grouping schedule and of another",
           "choose one with --label kurve.io/schedule=NAME, or with source.schedule in a KurveRestore");
     }
-    Optional<Candidate> newest =
-        usable.stream().filter(one -> one.claim().equals(claim)).max(order);
-    String schedule = newest.orElse(own.getLast()).schedule();
-    Optional<String> group =
-        usable.stream()
-            .filter(one -> one.schedule().equals(schedule))
-            .max(order)
-            .filter(Candidate::isGrouped)
-            .map(Candidate::group);
-    if (group.isPresent() && !group.equals(newest.map(Candidate::group))) {
-      return new Choice(namespace, claim, State.SKIPPED, Optional.empty());
+    BackupSummary last = ofSchedules.get(newest.orElse(own.getLast()).schedule());
+    if (last != null
+        && last.isGrouped()
+        && newest.filter(one -> BY_GROUP.compare(one, last) == 0).isEmpty()) {
+      return new Choice<>(namespace, claim, State.SKIPPED, Optional.empty());
     }
-    return new Choice(
+    return new Choice<>(
         namespace, claim, newest.isPresent() ? State.RESTORABLE : State.INCOMPLETE, newest);
   }
 
   /** The complete backups, without those whose group lacks a member. */
-  private static List<Candidate> usable(List<Candidate> backups) {
-    List<Candidate> usable = new ArrayList<>();
-    by(
-            backups.stream().filter(one -> one.backup().state() == Backup.State.COMPLETE).toList(),
-            Candidate::group)
-        .forEach((_, members) -> {
-          String size = String.valueOf(by(members, Candidate::claim).size());
-          members.stream()
-              .filter(one -> !one.isGrouped() || one.label(BackupLabelKeys.GROUP_SIZE).equals(size))
-              .forEach(usable::add);
-        });
+  private static List<BackupSummary> usable(List<BackupSummary> backups) {
+    // Sorted, because a map of 300,000 groups would take more memory than their backups.
+    List<BackupSummary> complete =
+        backups.stream().filter(BackupSummary::isComplete).sorted(BY_GROUP).toList();
+    List<BackupSummary> usable = new ArrayList<>();
+    int start = 0;
+    for (int end = 1; end <= complete.size(); end++) {
+      if (end == complete.size() || BY_GROUP.compare(complete.get(start), complete.get(end)) != 0) {
+        List<BackupSummary> members = complete.subList(start, end);
+        String size = String.valueOf(by(members, BackupSummary::claim).size());
+        members.stream()
+            .filter(one -> !one.isGrouped() || one.groupSize().equals(size))
+            .forEach(usable::add);
+        start = end;
+      }
+    }
     return usable;
   }
 
+  static <K> Map<K, BackupSummary> newestBy(
+      List<BackupSummary> backups,
+      Function<BackupSummary, K> key,
+      Comparator<BackupSummary> order) {
+    return backups.stream().collect(Collectors.toMap(key, one -> one, BinaryOperator.maxBy(order)));
+  }
+
   private static void requireOne(
-      List<Candidate> backups, Function<Candidate, String> key, String problem, String remedy) {
-    SortedMap<String, List<Candidate>> kinds = by(backups, key);
+      List<BackupSummary> backups,
+      Function<BackupSummary, String> key,
+      String problem,
+      String remedy) {
+    SortedMap<String, List<BackupSummary>> kinds = by(backups, key);
     if (kinds.size() > 1) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
@@ -166,14 +174,14 @@ public final class ClaimBackups {
                       .formatted(
                           kind.getKey(),
                           Moment.toHuman(
-                              Collections.max(kind.getValue(), BY_TIME).source().taken())))
+                              Collections.max(kind.getValue(), BackupSummary.BY_TIME).taken())))
               .collect(Collectors.joining(", ", problem + ": ", "")),
           remedy);
     }
   }
 
-  private static SortedMap<String, List<Candidate>> by(
-      List<Candidate> backups, Function<Candidate, String> key) {
+  private static SortedMap<String, List<BackupSummary>> by(
+      List<BackupSummary> backups, Function<BackupSummary, String> key) {
     return backups.stream().collect(Collectors.groupingBy(key, TreeMap::new, Collectors.toList()));
   }
 }

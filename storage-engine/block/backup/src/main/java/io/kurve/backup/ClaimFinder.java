@@ -1,23 +1,30 @@
 package io.kurve.backup;
 
+import io.kurve.backup.BackupSummary.Series;
 import io.kurve.backup.ClaimBackups.Candidate;
 import io.kurve.backup.ClaimBackups.Choice;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.BackupDates;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The search of a bucket for the claims of some namespaces (rule R3, ADR 226). Only the backups of
- * those namespaces stay in memory.
+ * The search of a bucket for the claims of some namespaces (rule R3, ADR 226). It keeps a summary
+ * of each backup of those namespaces, and reads the records of the chosen backups a second time.
  */
 public final class ClaimFinder {
   /** In a smaller bucket, reading everything is cheap, so no search returns a cursor. */
@@ -43,7 +50,10 @@ public final class ClaimFinder {
    * @param cursor for the next search; only after {@link Extent.Changes}
    */
   public record Result(
-      List<Choice> choices, List<String> warnings, List<String> missing, Optional<String> cursor) {}
+      List<Choice<Candidate>> choices,
+      List<String> warnings,
+      List<String> missing,
+      Optional<String> cursor) {}
 
   private final Repository repository;
   private final ClaimQuery query;
@@ -68,6 +78,14 @@ public final class ClaimFinder {
    * @param leases afterwards hold the needed backups and the chosen ones
    */
   public Result search(Extent extent, Optional<RestoreLeases> leases) {
+    return search(extent, leases, Integer.MAX_VALUE);
+  }
+
+  /**
+   * @throws KurveException INVALID_ARGUMENT if more claims than {@code maxClaims} are restorable;
+   *     their backups are then not leased
+   */
+  public Result search(Extent extent, Optional<RestoreLeases> leases, int maxClaims) {
     Scan scan =
         switch (extent) {
           case Extent.Everything _ -> readEverything();
@@ -78,11 +96,21 @@ public final class ClaimFinder {
     // Before the choice, which can fail.
     leases.ifPresent(own -> own.hold(scan.needed));
     Chronology chronology = scan.chronology();
-    List<Candidate> inTime = scan.selected.stream().filter(query::isInTime).toList();
-    List<Choice> choices = ClaimBackups.choose(inTime, chronology, query.asOf());
-    List<Candidate> chosen = choices.stream().flatMap(choice -> choice.backup().stream()).toList();
+    List<Choice<BackupSummary>> choices;
+    List<BackupSummary> chosen;
+    do {
+      choices = ClaimBackups.choose(scan.inTime(), chronology, query.asOf());
+      chosen = choices.stream().flatMap(choice -> choice.backup().stream()).toList();
+      if (chosen.size() > maxClaims) {
+        throw new KurveException(
+            ErrorCode.INVALID_ARGUMENT,
+            "the " + choices.size() + " claims are too many for one restore",
+            "divide source.namespaces among several");
+      }
+    } while (!scan.readRecords(chosen));
+    List<Candidate> records = chosen.stream().map(scan::recordOf).toList();
     leases.ifPresent(own -> {
-      own.hold(chosen);
+      own.hold(records);
       own.endOthers();
     });
     // A restore's status shows the first warning, and only the number of the others.
@@ -90,12 +118,12 @@ public final class ClaimFinder {
         Stream.of(
                 chronology.warnings(),
                 problemsOf(scan.unknown),
-                problemsOf(inTime),
+                scan.inTime().stream().flatMap(one -> one.warning().stream()).toList(),
                 scan.sharing.warnings())
             .flatMap(List::stream)
             .toList();
     return new Result(
-        choices,
+        choices.stream().map(choice -> choice.map(scan::recordOf)).toList(),
         warnings,
         List.copyOf(scan.missing),
         extent instanceof Extent.Changes ? scan.cursor(chosen, chronology) : Optional.empty());
@@ -126,7 +154,9 @@ public final class ClaimFinder {
   private final class Scan {
     private final Instant lastFullSearch;
     private final Instant started = repository.now();
-    private final List<Candidate> selected = new ArrayList<>();
+    private final List<BackupSummary> selected = new ArrayList<>();
+    private final Map<Series, Series> series = new HashMap<>();
+    private final Map<BackupSummary, Candidate> records = new HashMap<>();
     private final List<Candidate> needed = new ArrayList<>();
     private final SortedSet<String> missing = new TreeSet<>(query.needed());
     private final SharingWarnings sharing = new SharingWarnings(query.patterns());
@@ -157,11 +187,13 @@ public final class ClaimFinder {
           .forEach(volumes, isWanted, backup -> add(new Candidate(backup, false), isCovered));
       new FileSystemBackups(repository)
           .forEach(volumes, isWanted, backup -> add(new Candidate(backup, true), isCovered));
-      Comparator<Candidate> order =
+      selected.sort(
+          Comparator.comparing(BackupSummary::isFileSystem)
+              .thenComparing(BackupSummary.BY_ID)
+              .thenComparing(one -> one.name().toString()));
+      unknown.sort(
           Comparator.comparing(Candidate::isFileSystem)
-              .thenComparing(Candidate::backup, Backups.BY_ID);
-      selected.sort(order);
-      unknown.sort(order);
+              .thenComparing(Candidate::backup, Backups.BY_ID));
       return this;
     }
 
@@ -170,6 +202,7 @@ public final class ClaimFinder {
       Backup backup = candidate.backup();
       if (backup.state() == Backup.State.COMPLETE && missing.remove(backup.id().value())) {
         needed.add(candidate);
+        records.put(summaryOf(candidate), candidate);
       }
       if (!isCovered.test(BackupPlace.of(backup))) {
         return;
@@ -177,21 +210,59 @@ public final class ClaimFinder {
       if (backup.description().isEmpty()) {
         unknown.add(candidate);
       } else if (query.isOfSource(candidate)) {
-        if (query.isInTime(candidate)) {
+        if (query.isInTime(candidate.source().taken())) {
           sharing.add(candidate);
         }
         if (query.patterns().matches(candidate.namespace())) {
-          selected.add(candidate);
+          selected.add(summaryOf(candidate));
         }
       }
     }
 
+    private BackupSummary summaryOf(Candidate candidate) {
+      return BackupSummary.of(candidate, one -> series.computeIfAbsent(one, _ -> one));
+    }
+
+    List<BackupSummary> inTime() {
+      return selected.stream().filter(one -> query.isInTime(one.taken())).toList();
+    }
+
+    /**
+     * Returns false if a backup has been pruned or damaged since it was first read. The next choice
+     * passes over that backup.
+     */
+    boolean readRecords(List<BackupSummary> chosen) {
+      Map<BackupSummary, BackupSummary> lost = new HashMap<>();
+      chosen.stream()
+          .filter(one -> !records.containsKey(one))
+          .collect(Collectors.groupingBy(BackupSummary::isFileSystem))
+          .forEach((isFileSystem, unread) -> {
+            List<Backup> found =
+                isFileSystem
+                    ? new FileSystemBackups(repository).readAgain(unread)
+                    : new Backups(repository).readAgain(unread);
+            for (int i = 0; i < unread.size(); i++) {
+              if (found.get(i).state() == Backup.State.COMPLETE) {
+                records.put(unread.get(i), new Candidate(found.get(i), isFileSystem));
+              } else {
+                lost.put(unread.get(i), unread.get(i).passedOver(found.get(i)));
+              }
+            }
+          });
+      selected.replaceAll(one -> lost.getOrDefault(one, one));
+      return lost.isEmpty();
+    }
+
+    Candidate recordOf(BackupSummary chosen) {
+      return Objects.requireNonNull(records.get(chosen));
+    }
+
     Chronology chronology() {
-      return new Chronology(selected.stream().map(Candidate::backup).toList(), repository.now());
+      return new Chronology(selected.stream(), repository.now());
     }
 
     /** Without a chosen backup, the next search could not tell this bucket from another. */
-    Optional<String> cursor(List<Candidate> chosen, Chronology chronology) {
+    Optional<String> cursor(List<BackupSummary> chosen, Chronology chronology) {
       if (listed < minBackupsForCursor || chosen.isEmpty()) {
         return Optional.empty();
       }

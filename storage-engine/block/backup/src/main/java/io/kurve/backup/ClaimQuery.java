@@ -56,9 +56,8 @@ public final class ClaimQuery {
         && cluster.map(candidate.source().cluster().value()::equals).orElse(true);
   }
 
-  boolean isInTime(Candidate candidate) {
-    return asOf.filter(candidate.source().taken().truncatedTo(ChronoUnit.SECONDS)::isAfter)
-        .isEmpty();
+  boolean isInTime(Instant taken) {
+    return asOf.filter(taken.truncatedTo(ChronoUnit.SECONDS)::isAfter).isEmpty();
   }
 
   /** The same for queries that select the same backups, whatever their times are. */

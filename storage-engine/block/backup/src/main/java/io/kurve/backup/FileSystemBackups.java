@@ -225,6 +225,11 @@ public final class FileSystemBackups implements StoredBackups {
         fileSystems, isWanted, backup -> action.accept(FileSystemLabels.shown(backup, Map.of())));
   }
 
+  /** See {@link Backups#readAgain}. */
+  List<Backup> readAgain(List<BackupSummary> summaries) {
+    return shown(backups.readAgain(summaries));
+  }
+
   @Override
   public void requireNoUnknownAfter(String fileSystem, BackupId chosen) {
     backups.requireNoUnknownAfter(fileSystem, chosen);

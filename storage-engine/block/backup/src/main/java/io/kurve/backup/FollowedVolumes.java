@@ -1,6 +1,5 @@
 package io.kurve.backup;
 
-import io.kurve.backup.ClaimBackups.Candidate;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,29 +26,31 @@ record FollowedVolumes(Map<String, BackupId> floors, Set<BackupId> anchors) {
    * @param warnedOf further backups, which the next search must warn of again
    */
   static FollowedVolumes of(
-      List<Candidate> selected,
-      List<Candidate> chosen,
+      List<BackupSummary> selected,
+      List<BackupSummary> chosen,
       List<BackupPlace> warnedOf,
       ClaimQuery query,
       Chronology chronology) {
-    Comparator<Candidate> order = Comparator.comparing(Candidate::backup, chronology.order());
-    Map<List<String>, Candidate> newestComplete =
-        newestBy(usable(selected, query).filter(Candidate::isOfClaim), FollowedVolumes::historyOf);
-    Map<List<String>, Candidate> newestChosen = newestBy(chosen.stream(), FollowedVolumes::roleOf);
+    Comparator<BackupSummary> order = chronology.summaryOrder();
+    Map<List<String>, BackupSummary> newestComplete =
+        newestBy(
+            usable(selected, query).filter(BackupSummary::isOfClaim), FollowedVolumes::historyOf);
+    Map<List<String>, BackupSummary> newestChosen =
+        newestBy(chosen.stream(), FollowedVolumes::roleOf);
     Stream<BackupPlace> open =
         isRegular(selected, chronology)
             ? selected.stream()
                 .filter(one ->
-                    one.backup().problem().isPresent()
+                    one.warning().isPresent()
                         || (one.isOfClaim()
                             && !(isBefore(one, newestComplete.get(historyOf(one)), order)
                                 && isBefore(one, newestChosen.get(roleOf(one)), order))))
-                .map(one -> BackupPlace.of(one.backup()))
-            : selected.stream().map(one -> new BackupPlace(one.backup().name().volume(), LOWEST));
+                .map(BackupSummary::place)
+            : selected.stream().map(one -> new BackupPlace(one.volume(), LOWEST));
     return new FollowedVolumes(
         floorsOf(Stream.concat(open, warnedOf.stream())),
         Stream.concat(newestComplete.values().stream(), chosen.stream())
-            .map(one -> one.backup().id())
+            .map(BackupSummary::id)
             .collect(Collectors.toSet()));
   }
 
@@ -66,59 +67,56 @@ record FollowedVolumes(Map<String, BackupId> floors, Set<BackupId> anchors) {
    *
    * @param selected what a search has read from the floors on
    */
-  boolean isStillValid(List<Candidate> selected, ClaimQuery query, Chronology chronology) {
+  boolean isStillValid(List<BackupSummary> selected, ClaimQuery query, Chronology chronology) {
     return usable(selected, query)
-            .map(one -> one.backup().id())
+            .map(BackupSummary::id)
+            .filter(anchors::contains)
             .collect(Collectors.toSet())
             .containsAll(anchors)
         && (isRegular(selected, chronology)
             || selected.stream()
-                .map(one -> floors.getOrDefault(one.backup().name().volume(), LOWEST))
+                .map(one -> floors.getOrDefault(one.volume(), LOWEST))
                 .allMatch(LOWEST::equals));
   }
 
   /**
    * After a wrong date, or once a schedule has stopped grouping, an old backup can be chosen again.
    */
-  private static boolean isRegular(List<Candidate> selected, Chronology chronology) {
+  private static boolean isRegular(List<BackupSummary> selected, Chronology chronology) {
     return chronology.warnings().isEmpty()
         && selected.stream()
             .collect(
                 Collectors.groupingBy(
                     one -> List.of(one.namespace(), one.schedule()),
-                    Collectors.mapping(Candidate::isGrouped, Collectors.toSet())))
+                    Collectors.mapping(BackupSummary::isGrouped, Collectors.toSet())))
             .values()
             .stream()
             .allMatch(kinds -> kinds.size() == 1);
   }
 
-  private static Stream<Candidate> usable(List<Candidate> selected, ClaimQuery query) {
-    return selected.stream()
-        .filter(one -> one.backup().state() == Backup.State.COMPLETE && query.isInTime(one));
+  private static Stream<BackupSummary> usable(List<BackupSummary> selected, ClaimQuery query) {
+    return selected.stream().filter(one -> one.isComplete() && query.isInTime(one.taken()));
   }
 
-  private static List<String> historyOf(Candidate one) {
+  private static List<String> historyOf(BackupSummary one) {
     return List.of(one.namespace(), one.claim(), one.schedule());
   }
 
   /** The same for backups that replace each other: a schedule's groups, or else a claim's. */
-  private static List<String> roleOf(Candidate one) {
+  private static List<String> roleOf(BackupSummary one) {
     return one.isGrouped()
         ? List.of(one.namespace(), "schedule", one.schedule())
         : List.of(one.namespace(), "claim", one.claim());
   }
 
-  private static Map<List<String>, Candidate> newestBy(
-      Stream<Candidate> backups, Function<Candidate, List<String>> key) {
-    return backups.collect(
-        Collectors.toMap(key, one -> one, BinaryOperator.maxBy(ClaimBackups.BY_TIME)));
+  private static Map<List<String>, BackupSummary> newestBy(
+      Stream<BackupSummary> backups, Function<BackupSummary, List<String>> key) {
+    return ClaimBackups.newestBy(backups.toList(), key, BackupSummary.BY_TIME);
   }
 
   /** By both orders, because a search for a time in the past compares only the dates. */
   private static boolean isBefore(
-      Candidate one, @Nullable Candidate other, Comparator<Candidate> order) {
-    return other != null
-        && one.source().taken().isBefore(other.source().taken())
-        && order.compare(one, other) < 0;
+      BackupSummary one, @Nullable BackupSummary other, Comparator<BackupSummary> order) {
+    return other != null && one.taken().isBefore(other.taken()) && order.compare(one, other) < 0;
   }
 }

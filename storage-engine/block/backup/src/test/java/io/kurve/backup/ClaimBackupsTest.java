@@ -61,11 +61,15 @@ final class ClaimBackupsTest {
   }
 
   private List<String> chosen(Optional<Instant> asOf) {
-    return ClaimBackups.choose(candidates(), new Chronology(rig.list(), rig.now), asOf).stream()
+    return ClaimBackups.choose(
+            rig.list().stream().map(BackupSummary::of).toList(),
+            new Chronology(rig.list(), rig.now),
+            asOf)
+        .stream()
         .map(choice ->
             choice
                 .backup()
-                .map(one -> one.backup().name().toString())
+                .map(one -> one.name().toString())
                 .orElse(choice.claim() + " " + choice.state()))
         .toList();
   }

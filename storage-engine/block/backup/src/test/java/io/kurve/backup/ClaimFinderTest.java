@@ -1,8 +1,10 @@
 package io.kurve.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.backup.ClaimFinder.Extent;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.metadata.BackupLabelKeys;
@@ -16,6 +18,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A standby's searches, which pass over the backups that cannot change their result. */
@@ -217,6 +220,50 @@ final class ClaimFinderTest {
     assertThat(view.requests("GET .*")).singleElement().asString().contains(kept.id().value());
     assertThat(view.requests("LIST .*/catalog/.*")).allMatch(request -> request.endsWith("/db/"));
     assertThat(rig.keys(".*/leases/.*")).singleElement().asString().contains(kept.id().value());
+  }
+
+  @Test
+  void aBackupThatIsPrunedDuringTheSearchIsPassedOverAndItsClaimStaysListed() {
+    Description only = backUp("db", "shop", "data");
+    backUp("log", "shop", "wal");
+    Description newer = backUp("log", "shop", "wal");
+    Runnable prune =
+        () ->
+            Stream.of(only, newer)
+                .flatMap(one -> rig.keys(".*" + one.id() + ".*").stream())
+                .forEach(key -> rig.repository(rig.bucket).delete(key));
+
+    ClaimFinder.Result result =
+        new ClaimFinder(
+                rig.repository(rig.bucket),
+                query(),
+                () -> {
+                  if (++reads == 3) {
+                    prune.run();
+                  }
+                })
+            .search(new Extent.Everything(), Optional.empty());
+
+    assertThat(chosen(result)).containsExactly("shop/data INCOMPLETE", "shop/wal log@s2");
+    assertThat(result.warnings()).hasSize(2).allMatch(text -> text.contains("is passed over"));
+  }
+
+  @Test
+  void tooManyClaimsAreRefusedBeforeAnyLease() {
+    backUp("db", "shop", "data");
+    backUp("log", "shop", "wal");
+    Repository repository = rig.repository(rig.bucket);
+    ClaimFinder finder = new ClaimFinder(repository, query(), () -> {});
+    Optional<RestoreLeases> leases =
+        Optional.of(new RestoreLeases(repository, "site", rig.progress));
+
+    assertThatThrownBy(() -> finder.search(new Extent.Everything(), leases, 1))
+        .isInstanceOfSatisfying(
+            KurveException.class,
+            failure -> assertThat(failure.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT))
+        .hasMessageContaining("the 2 claims are too many");
+    assertThat(rig.keys(".*/leases/.*")).isEmpty();
+    assertThat(finder.search(new Extent.Everything(), leases, 2).choices()).hasSize(2);
   }
 
   @Test

@@ -23,8 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * A bucket of daily backups that computes its objects from their keys, and so takes no memory. Each
- * namespace has ten claims, which form a group. Each volume has one pack. Written objects are
- * empty. For one thread.
+ * volume has one pack. Written objects are empty. For one thread.
  */
 final class ComputedBucket implements InspectableStore {
   static final int GROUP_SIZE = 10;
@@ -34,19 +33,33 @@ final class ComputedBucket implements InspectableStore {
   private static final String DATA = "p/" + Repository.FOLDER + "data/";
   private static final ClusterId CLUSTER = new ClusterId(new UUID(1, 1));
 
+  enum Layout {
+    /** Each namespace has ten claims, which form a group. */
+    GROUPS,
+    /** One namespace has all claims, and each backup has a time of its own. */
+    UNGROUPED
+  }
+
+  private final Layout layout;
   private final int volumes;
   private final int days;
   private final Map<Integer, Integer> laterDays = new HashMap<>();
   private final TreeSet<String> written = new TreeSet<>();
   private final Set<String> deleted = new TreeSet<>();
 
-  ComputedBucket(int volumes, int days) {
+  ComputedBucket(Layout layout, int volumes, int days) {
+    this.layout = layout;
     this.volumes = volumes;
     this.days = days;
   }
 
   static String volumeName(int volume) {
     return "v" + Integer.toString(100_000 + volume).substring(1);
+  }
+
+  /** As long as the name of a VolumeSnapshot's snapshot. */
+  static String snapshotName(int day) {
+    return "snapshot-" + "0".repeat(32) + "-d" + day;
   }
 
   static String namespaceOf(int volume) {
@@ -61,9 +74,8 @@ final class ComputedBucket implements InspectableStore {
   /** The namespaces' runs are spread over the day, except the added ones. */
   private Instant taken(int volume, int day) {
     Duration spread = day < days ? Duration.ofDays(1) : Duration.ofMinutes(1);
-    return FIRST_DAY
-        .plus(Duration.ofDays(day))
-        .plus(spread.multipliedBy(volume - volume % GROUP_SIZE).dividedBy(volumes));
+    int first = layout == Layout.GROUPS ? volume - volume % GROUP_SIZE : volume;
+    return FIRST_DAY.plus(Duration.ofDays(day)).plus(spread.multipliedBy(first).dividedBy(volumes));
   }
 
   private BackupId id(int volume, int day) {
@@ -71,27 +83,26 @@ final class ComputedBucket implements InspectableStore {
   }
 
   private Description description(int volume, int day) {
+    Map<String, String> labels = new HashMap<>();
+    labels.put(BackupLabelKeys.SCHEDULE, "daily");
+    labels.put(BackupLabelKeys.NAMESPACE, namespaceOf(layout == Layout.GROUPS ? volume : 0));
+    labels.put(BackupLabelKeys.CLAIM, "claim-" + volume);
+    if (layout == Layout.GROUPS) {
+      labels.put(BackupLabelKeys.GROUP_SIZE, String.valueOf(GROUP_SIZE));
+    }
+    // As large as a claim's labels and annotations can be.
+    labels.put(Claim.MANIFEST_LABEL_PREFIX + "0", "m".repeat(1400));
+    // The ids start again halfway, as after a recovery from old metadata.
+    SnapshotId snapshot = new SnapshotId(1 + (long) (day % (days / 2 + 1)) * volumes + volume);
     return new Description(
         ObjectKind.VERSION,
         id(volume, day),
-        new BackupName(volumeName(volume), "d" + day),
-        new Description.Source(
-            CLUSTER, new SnapshotId(1 + (long) day * volumes + volume), taken(volume, day)),
+        new BackupName(volumeName(volume), snapshotName(day)),
+        new Description.Source(CLUSTER, snapshot, taken(volume, day)),
         new Description.Shape(Rig.GIB, 512, false, Optional.empty()),
         FIRST_DAY,
         taken(volume, day),
-        Map.of(
-            BackupLabelKeys.SCHEDULE,
-            "daily",
-            BackupLabelKeys.NAMESPACE,
-            namespaceOf(volume),
-            BackupLabelKeys.CLAIM,
-            "claim-" + volume,
-            BackupLabelKeys.GROUP_SIZE,
-            String.valueOf(GROUP_SIZE),
-            // As large as a claim's labels and annotations can be.
-            Claim.MANIFEST_LABEL_PREFIX + "0",
-            "m".repeat(1400)),
+        labels,
         Optional.empty(),
         Optional.empty(),
         List.of());
@@ -103,7 +114,7 @@ final class ComputedBucket implements InspectableStore {
       return Stream.of(start + "00000/000.0." + id(volume, 0) + "." + "0".repeat(64));
     }
     return IntStream.range(0, days + laterDays.getOrDefault(volume, 0))
-        .mapToObj(day -> start + id(volume, day) + ".d" + day)
+        .mapToObj(day -> start + id(volume, day) + "." + snapshotName(day))
         .flatMap(key -> Stream.of(key + ".manifest", key + ".start"));
   }
 
@@ -140,7 +151,7 @@ final class ComputedBucket implements InspectableStore {
     if (!key.endsWith(".manifest")) {
       throw new AssertionError("no command has to read " + key);
     }
-    int day = Integer.parseInt(key, key.lastIndexOf(".d") + 2, key.lastIndexOf('.'), 10);
+    int day = Integer.parseInt(key, key.lastIndexOf("-d") + 2, key.lastIndexOf('.'), 10);
     Description description = description(volumeIn(CATALOG, key), day);
     Manifest manifest =
         Manifest.signed(description, description.started(), 0, RangeTable.EMPTY, Optional.empty());

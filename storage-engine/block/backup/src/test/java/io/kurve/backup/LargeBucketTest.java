@@ -3,6 +3,7 @@ package io.kurve.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.backup.ClaimFinder.Extent;
+import io.kurve.backup.ComputedBucket.Layout;
 import io.kurve.core.metadata.BackupLabelKeys;
 import io.kurve.testkit.LiveHeap;
 import java.time.Duration;
@@ -17,6 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The requests and the memory of commands in a bucket with 30 backups of each of 10,000 claims. */
 @Tag("long")
@@ -26,9 +29,10 @@ final class LargeBucketTest {
   private static final int BACKUPS = VOLUMES * DAYS;
   private static final int FOLLOWED = 200;
   private static final long MAX_HEAP_BYTES = 64 << 20;
+  private static final long RECORD_BYTES = 3 << 10;
   private static final Map<String, String> DAILY = Map.of(BackupLabelKeys.SCHEDULE, "daily");
 
-  private final ComputedBucket bucket = new ComputedBucket(VOLUMES, DAYS);
+  private ComputedBucket bucket = new ComputedBucket(Layout.GROUPS, VOLUMES, DAYS);
   private final Random random = new Random(1);
   private Instant now = ComputedBucket.FIRST_DAY.plus(Duration.ofDays(DAYS));
   private long listings;
@@ -65,6 +69,11 @@ final class LargeBucketTest {
   private ClaimFinder.Result search(String title, Extent extent, Set<String> needed) {
     List<String> namespaces =
         IntStream.range(0, FOLLOWED).mapToObj(ComputedBucket::namespaceOf).distinct().toList();
+    return search(title, namespaces, extent, needed);
+  }
+
+  private ClaimFinder.Result search(
+      String title, List<String> namespaces, Extent extent, Set<String> needed) {
     ClaimQuery query =
         new ClaimQuery(namespaces, Map.of(), Optional.empty(), Optional.empty(), needed);
     return measure(
@@ -86,7 +95,9 @@ final class LargeBucketTest {
             repository ->
                 new Backups(repository).pruneOnly(ComputedBucket.volumeName(7), DAILY, DAYS - 1));
 
-    assertThat(deletion.deleted()).map(one -> one.name().toString()).containsExactly("v00007@d0");
+    assertThat(deletion.deleted())
+        .map(one -> one.name().toString())
+        .containsExactly("v00007@" + ComputedBucket.snapshotName(0));
     assertThat(deletion.warnings()).isEmpty();
     assertThat(listings).isLessThanOrEqualTo(50);
   }
@@ -124,7 +135,7 @@ final class LargeBucketTest {
   void aStandbyReadsEachManifestOnceAndThenOnlyTheNewOnes() {
     ClaimFinder.Result first = search("a full search", new Extent.Changes(""), Set.of());
     assertThat(chosen(first)).hasSize(FOLLOWED).allMatch(one -> isOfDay(one, DAYS - 1));
-    assertThat(reads).isEqualTo(BACKUPS);
+    assertThat(reads).isEqualTo(BACKUPS + FOLLOWED);
     assertThat(heapBytes).isLessThanOrEqualTo(MAX_HEAP_BYTES);
     Set<String> applied =
         chosen(first).stream().map(one -> one.id().value()).collect(Collectors.toSet());
@@ -136,7 +147,8 @@ final class LargeBucketTest {
     assertThat(chosen(next)).hasSize(FOLLOWED).allMatch(one -> isOfDay(one, DAYS));
     // Only a listing of the whole catalog, which has 600 pages, shows every new claim.
     assertThat(listings).isLessThanOrEqualTo(650);
-    assertThat(reads).isLessThanOrEqualTo(600);
+    // Each newly chosen backup is read a second time.
+    assertThat(reads).isLessThanOrEqualTo(600 + FOLLOWED);
 
     Set<String> volumes =
         chosen(first).stream().map(one -> one.name().volume()).collect(Collectors.toSet());
@@ -146,7 +158,24 @@ final class LargeBucketTest {
     assertThat(reads).isEqualTo(FOLLOWED);
   }
 
+  @ParameterizedTest
+  @CsvSource({"GROUPS, 30", "UNGROUPED, 30", "GROUPS, 1500", "UNGROUPED, 1500"})
+  void allNamespacesAreSearchedInBoundedMemory(Layout layout, int days) {
+    int claims = BACKUPS / days;
+    bucket = new ComputedBucket(layout, claims, days);
+    now = ComputedBucket.FIRST_DAY.plus(Duration.ofDays(days));
+
+    ClaimFinder.Result result =
+        search(claims + " claims, " + layout, List.of("*"), new Extent.Changes(""), Set.of());
+
+    assertThat(chosen(result)).hasSize(claims).allMatch(one -> isOfDay(one, days - 1));
+    assertThat(result.warnings()).isEmpty();
+    assertThat(reads).isEqualTo(BACKUPS + claims);
+    // The result has the complete record of each chosen backup.
+    assertThat(heapBytes).isLessThanOrEqualTo(MAX_HEAP_BYTES + claims * RECORD_BYTES);
+  }
+
   private static boolean isOfDay(Backup backup, int day) {
-    return backup.name().snapshot().equals("d" + day);
+    return backup.name().snapshot().equals(ComputedBucket.snapshotName(day));
   }
 }

@@ -66,7 +66,7 @@ final class BackupClaimsCommand implements Callable<Integer> {
       String state,
       boolean sharedFileSystem,
       Optional<BackupView> backup) {
-    static ClaimView of(ClaimBackups.Choice choice) {
+    static ClaimView of(ClaimBackups.Choice<ClaimBackups.Candidate> choice) {
       return new ClaimView(
           choice.namespace(),
           choice.claim(),
@@ -124,7 +124,10 @@ final class BackupClaimsCommand implements Callable<Integer> {
             .orElseGet(ClaimFinder.Extent.Everything::new);
     ClaimFinder.Result result =
         new ClaimFinder(repository, query, new SearchProgress(session.console()))
-            .search(extent, leases);
+            .search(
+                extent,
+                leases,
+                variable("KURVE_MAX_CLAIMS").map(Integer::parseInt).orElse(Integer.MAX_VALUE));
     return new ClaimsView(
         result.choices().stream().map(ClaimView::of).toList(),
         result.warnings(),
