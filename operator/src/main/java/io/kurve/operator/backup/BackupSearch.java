@@ -41,7 +41,7 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
             restore.getSpec().source().onlyClaim(),
             Optional.of(chosen.taken()));
     ObjectNode job = leasing(cluster.jobs().query(find), cluster, volume);
-    job.withObject("/spec").put("activeDeadlineSeconds", ClaimSearch.MAX_DURATION.toSeconds());
+    SearchDeadline.set(job);
     return job;
   }
 

@@ -42,8 +42,11 @@ record ClaimSearch(
   /** The status holds each backup's record up to twice, and an object may have about 1.5 MiB. */
   private static final int MAX_RECORD_BYTES = 500 << 10;
 
-  /** A search that hangs, as on a dead share, must end so that the next one can start. */
-  static final Duration MAX_DURATION = Duration.ofMinutes(15);
+  /**
+   * More restorable claims than this never fit in {@link #MAX_RECORD_BYTES}. The Job refuses them
+   * itself, because a kubelet would cut off their listing, and the search would be repeated.
+   */
+  private static final int MAX_CLAIMS = 2000;
 
   private static final Duration MAX_START_TIME = Duration.ofMinutes(1);
 
@@ -124,27 +127,28 @@ record ClaimSearch(
           Commands.of(cluster, cluster.backupStore(restore.getSpec().objectStore()), null);
       ObjectNode manifest = cluster.jobs().job(search(commands, mode));
       manifest.withObject("/metadata").put("name", name);
-      manifest.withObject("/spec").put("activeDeadlineSeconds", MAX_DURATION.toSeconds());
+      SearchDeadline.set(manifest);
+      JobManifests.failOnInvalidArgument(manifest);
       // Not options, which a cluster's older image would refuse.
       JobManifests.addVariable(manifest, "KURVE_LEASE_HOLDER", restore.getMetadata().getUid());
       JobManifests.addVariable(
           manifest, "KURVE_NEEDED_BACKUPS", String.join(",", plan.neededBackups()));
-      if (cluster.supportsBatches()) {
-        shortcut(mode, plan)
-            .forEach((variable, value) -> JobManifests.addVariable(manifest, variable, value));
-      }
+      JobManifests.addVariable(manifest, "KURVE_MAX_CLAIMS", String.valueOf(MAX_CLAIMS));
+      shortcut(mode, plan)
+          .forEach((variable, value) -> JobManifests.addVariable(manifest, variable, value));
       cluster.owned().apply(Job.class, Ownership.setOwner(manifest, restore));
     }
     if (job.filter(Jobs::hasEnded).isEmpty()) {
       Instant overdue = context.clock().instant().minus(MAX_START_TIME);
       Optional<Job> slow = job.filter(running -> Jobs.created(running).isBefore(overdue));
+      Optional<String> progress = slow.flatMap(jobs::progress);
+      progress.ifPresent(report -> SearchDeadline.extend(context, job.orElseThrow(), report));
       return new NoListing(
           slow.flatMap(jobs::delay)
               .map(cause -> Outcome.waiting("the search for backups has not started: " + cause))
               .orElseGet(() ->
                   Outcome.restoring(
-                      "looking for backups"
-                          + slow.flatMap(jobs::progress).map("; "::concat).orElse(""))));
+                      "looking for backups" + progress.map("; "::concat).orElse(""))));
     }
     Result result =
         Jobs.hasSucceeded(job.get())
@@ -156,7 +160,7 @@ record ClaimSearch(
     Instant now = context.clock().instant();
     boolean isKept = result instanceof Listing listing && isFinal(listing, mode);
     if (isKept
-        ? Jobs.created(job.get()).plus(LEASE_RENEWAL).isBefore(now)
+        ? Jobs.completed(job.get()).plus(LEASE_RENEWAL).isBefore(now)
         : Jobs.isSpent(job.get(), now)) {
       cluster.owned().delete(job.get());
     }

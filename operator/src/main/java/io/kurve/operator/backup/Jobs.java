@@ -315,6 +315,11 @@ final class Jobs {
         .toList();
   }
 
+  /** When a Job has succeeded. */
+  static Instant completed(Job job) {
+    return Instant.parse(job.getStatus().getCompletionTime());
+  }
+
   static Instant created(HasMetadata object) {
     return Instant.parse(object.getMetadata().getCreationTimestamp());
   }

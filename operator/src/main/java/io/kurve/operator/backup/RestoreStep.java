@@ -229,7 +229,10 @@ final class RestoreStep {
       ObjectNode job = search.renewal(cluster, commands(), target.volume(), backup);
       cluster.owned().apply(Job.class, RestoreSlots.markUpdate(target.mark(job, name)));
     }
-    last.filter(this::isOld).ifPresent(cluster.owned()::delete);
+    last.filter(job -> !Jobs.hasEnded(job))
+        .flatMap(jobs::progress)
+        .ifPresent(report -> SearchDeadline.extend(context, last.orElseThrow(), report));
+    last.filter(Jobs::hasEnded).filter(this::isOld).ifPresent(cluster.owned()::delete);
   }
 
   private Outcome startCopy(FoundBackup backup) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kurve.core.failure.ExitCode;
 import io.kurve.core.metadata.BatchTask;
 import io.kurve.operator.api.KurveSchedule;
 import java.time.Duration;
@@ -202,6 +203,18 @@ public final class JobManifests {
         });
     values.put("arguments", literal(command.argumentsWithKey()));
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
+  }
+
+  /** For a command that may run for long before it refuses, and would only refuse again. */
+  public static void failOnInvalidArgument(ObjectNode job) {
+    job.withArray("/spec/podFailurePolicy/rules")
+        .addObject()
+        .put("action", "FailJob")
+        .putObject("onExitCodes")
+        .put("containerName", mainContainer(job).path("name").asText())
+        .put("operator", "In")
+        .putArray("values")
+        .add(ExitCode.USAGE.number());
   }
 
   /** Also for the first of two queries. */

@@ -114,7 +114,7 @@ abstract class BackupFixture extends WorldFixture {
     job.setStatus(
         parse(
             ("startTime: '%1$s', " + outcome)
-                .formatted(Instant.now().truncatedTo(ChronoUnit.SECONDS)),
+                .formatted(Instant.now().plus(world.later).truncatedTo(ChronoUnit.SECONDS)),
             JobStatus.class));
     world.admin.resource(job).updateStatus();
   }

@@ -645,6 +645,53 @@ class NamespaceRestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  void aLongSearchGetsMoreTimeOnlyWhileItMakesProgress() {
+    create(world.name, "source: {namespaces: ['*']}");
+    runPod(
+        job("claims"), "phase: Running, containerStatuses: [{name: kurve, state: {running: {}}}]");
+    assertThat(minutesOfSearchAt(5, "")).isEqualTo(15);
+    assertThat(minutesOfSearchAt(10, "searching: 2000 backups read")).isBetween(25L, 27L);
+    assertThat(minutesOfSearchAt(20, "searching: 4000 backups read")).isBetween(35L, 37L);
+    assertThat(minutesOfSearchAt(25, "")).as("without a log").isBetween(35L, 37L);
+    assertThat(minutesOfSearchAt(30, "searching: 4000 backups read")).isBetween(35L, 37L);
+  }
+
+  private long minutesOfSearchAt(int minute, String log) {
+    world.podLog = log;
+    world.later = Duration.ofMinutes(minute);
+    world.backupPass();
+    return job("claims").getSpec().getActiveDeadlineSeconds() / 60;
+  }
+
+  @Test
+  void aLongSearchIsNotRepeatedAsSoonAsItEnds() {
+    create(world.name, "source: {namespaces: ['*']}");
+    String uid = job("claims").getMetadata().getUid();
+    world.later = Duration.ofHours(1);
+
+    findGroup(1);
+
+    assertThat(job("claims").getMetadata().getUid()).isEqualTo(uid);
+  }
+
+  @Test
+  void theSearchItselfRefusesTooManyClaimsAndIsNotRetried() {
+    create(world.name, "source: {namespaces: ['*']}");
+    Job search = job("claims");
+    assertThat(podOf(search).getContainers().getFirst().getEnv())
+        .contains(new EnvVar("KURVE_MAX_CLAIMS", "2000", null));
+    assertThat(search.getSpec().getPodFailurePolicy().getRules())
+        .filteredOn(rule -> rule.getAction().equals("FailJob"))
+        .flatMap(rule -> rule.getOnExitCodes().getValues())
+        .containsExactly(2);
+
+    end(search, false, "containerStatuses: " + ended(2, "kurve: the 9000 claims are too many"));
+    passes();
+
+    assertThat(readyMessage(Phase.Failed)).contains("the 9000 claims are too many");
+  }
+
+  @Test
   void aStandbyCreatesItsNamespaceAndItsClaimsWheneverTheyAreMissing() {
     create(world.name, "source: {namespaces: ['*']}, standby: {}");
     findGroup(1);

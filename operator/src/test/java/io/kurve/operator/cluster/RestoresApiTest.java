@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.kubernetes.Owned;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -251,6 +252,17 @@ class RestoresApiTest extends RestoreFixture {
                 .filteredOn(variable -> variable.getName().equals("KURVE_LEASE_FOR"))
                 .singleElement()
                 .matches(variable -> variable.getValue().endsWith("/" + volume)));
+    Job renewal =
+        jobs().stream()
+            .filter(job -> !Owned.name(job).equals(Owned.name(search)))
+            .findAny()
+            .orElseThrow();
+    runPod(renewal, "phase: Running, containerStatuses: [{name: kurve, state: {running: {}}}]");
+    world.podLog = "searching: 2000 backups read";
+    world.backupPass();
+    renewal = world.admin.resource(renewal).require();
+    assertThat(renewal.getSpec().getActiveDeadlineSeconds()).isGreaterThan(3600);
+    succeed(renewal, "");
     world.backupPass();
     assertThat(jobs()).as("the Jobs once the renewal is old too").hasSize(1);
   }
