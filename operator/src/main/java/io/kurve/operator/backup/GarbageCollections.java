@@ -29,7 +29,7 @@ record GarbageCollections(OperatorContext context, Jobs jobs) {
   void reconcile(KurveSchedule schedule, ClusterAccess cluster, Commands commands) {
     KurveSchedule.Backups backups = schedule.getSpec().backups();
     // With an older image, each prune collects the whole store.
-    if (backups == null || !cluster.supportsBatches() || !isCollecting(schedule)) {
+    if (backups == null || !isCollecting(schedule) || !cluster.supportsBatches()) {
       return;
     }
     String store = backups.objectStore();

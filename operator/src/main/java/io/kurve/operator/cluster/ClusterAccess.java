@@ -9,14 +9,17 @@ import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
+import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.BackupLocation;
 import io.kurve.operator.kubernetes.EncryptionKeyMount;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.pool.PoolSetup;
 import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.reconcile.Secrets;
+import io.kurve.operator.rollout.Roll;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +28,7 @@ import java.util.function.Predicate;
 /** What one pass over a schedule or a restore needs of a cluster. */
 public final class ClusterAccess implements AutoCloseable {
   private final Reconciliation reconciliation;
+  private Optional<Boolean> supportsBatches = Optional.empty();
 
   ClusterAccess(Reconciliation reconciliation) {
     this.reconciliation = reconciliation;
@@ -48,11 +52,21 @@ public final class ClusterAccess implements AutoCloseable {
 
   /**
    * Whether the cluster's Jobs have the hidden commands and options of ADR 225. An older image
-   * would refuse them.
+   * would refuse them. For another image than the operator's, the answer is no while in doubt.
    */
   public boolean supportsBatches() {
     String image = reconciliation.spec().image();
-    return image == null || image.equals(reconciliation.context().image());
+    if (image == null || image.equals(reconciliation.context().image())) {
+      return true;
+    }
+    if (supportsBatches.isEmpty()) {
+      // New Jobs get a changed image at once, so an MDS of the former image must not speak for it.
+      supportsBatches =
+          Optional.of(
+              Roll.runsOnly(owned(), PodRole.MDS, image)
+                  && Answer.of(engine().supportsBatches()).value().orElse(false));
+    }
+    return supportsBatches.orElseThrow();
   }
 
   public Engine engine() {

@@ -43,6 +43,9 @@ public interface Engine extends AutoCloseable {
 
   CompletionStage<TlsStatus> tlsStatus();
 
+  /** Whether the image of the MDS that answers has batches (ADR 225). */
+  CompletionStage<Boolean> supportsBatches();
+
   DiskAgent agent(HostAndPort address);
 
   @Override

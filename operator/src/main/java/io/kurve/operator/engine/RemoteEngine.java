@@ -95,6 +95,11 @@ final class RemoteEngine implements Engine {
   }
 
   @Override
+  public CompletionStage<Boolean> supportsBatches() {
+    return mds.supportsBatches();
+  }
+
+  @Override
   public DiskAgent agent(HostAndPort address) {
     return connections.agent(address);
   }

@@ -273,6 +273,25 @@ public final class Roll {
     return outdated.isEmpty() && awaited.isEmpty();
   }
 
+  /**
+   * Whether every pod of the role, even one that is stopping, was made from this image. Revisions
+   * are compared, because a webhook may have rewritten a pod's image.
+   */
+  public static boolean runsOnly(Owned owned, PodRole role, String image) {
+    List<String> revisions =
+        owned.of(StatefulSet.class, role).stream()
+            .filter(set ->
+                isSeen(set) && Pods.image(set.getSpec().getTemplate().getSpec()).equals(image))
+            .map(set -> set.getStatus().getUpdateRevision())
+            .toList();
+    return !revisions.isEmpty()
+        && owned.of(Pod.class, role).stream().map(Roll::revision).allMatch(revisions::contains);
+  }
+
+  private static String revision(Pod pod) {
+    return Owned.label(pod, "controller-revision-hash");
+  }
+
   private static void sort(Owned owned, StatefulSet set, List<Pod> outdated, List<String> awaited) {
     if (!isSeen(set)) {
       awaited.add("Kubernetes has not seen StatefulSet " + Owned.name(set) + " yet");
@@ -284,8 +303,7 @@ public final class Roll {
       if (pod.isEmpty()) {
         awaited.add("pod " + name + " does not exist yet");
       } else if (!pod.get().isMarkedForDeletion()
-          && !Owned.label(pod.get(), "controller-revision-hash")
-              .equals(set.getStatus().getUpdateRevision())) {
+          && !revision(pod.get()).equals(set.getStatus().getUpdateRevision())) {
         outdated.add(pod.get());
       } else if (!Pods.isReady(pod.get())) {
         awaited.add(Pods.trouble(pod.get()));

@@ -99,6 +99,8 @@ public final class FakeEngine implements Engine {
 
   public int markers;
 
+  boolean supportsBatches = true;
+
   /** By the address of the node's agent. */
   final Map<String, List<FoundStore>> stores = new TreeMap<>();
 
@@ -244,6 +246,11 @@ public final class FakeEngine implements Engine {
   @Override
   public Snapshots snapshots() {
     return port(Snapshots.class, this::mds);
+  }
+
+  @Override
+  public CompletionStage<Boolean> supportsBatches() {
+    return inspection().status().thenApply(_ -> supportsBatches);
   }
 
   @Override

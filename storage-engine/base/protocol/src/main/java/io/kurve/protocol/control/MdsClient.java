@@ -24,6 +24,9 @@ import io.kurve.core.security.TlsStatus;
 import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.tls.ClientTransport;
+import io.kurve.protocol.v1.Nothing;
+import io.kurve.protocol.v1.VersionList;
+import io.kurve.protocol.v1.VersionsGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -132,6 +135,12 @@ public final class MdsClient implements AutoCloseable {
       byAddress.put(addresses.get(i), servers.get(i));
     }
     return TlsSurvey.collect(byAddress, inspection(), volumes());
+  }
+
+  /** Whether the image of the MDS that answers, which may be a standby, has batches (ADR 225). */
+  public CompletionStage<Boolean> supportsBatches() {
+    return call(VersionsGrpc.getListVersionsMethod(), Nothing.getDefaultInstance())
+        .thenApply(VersionList::getSupportsBatches);
   }
 
   private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {

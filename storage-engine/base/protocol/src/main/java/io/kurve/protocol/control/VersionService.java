@@ -38,6 +38,7 @@ final class VersionService {
   private VersionList list() {
     return VersionList.newBuilder()
         .setVersion(Release.VERSION)
+        .setSupportsBatches(true)
         .addAllCallers(callers.entries().stream().flatMap(open -> open.caller.stream()).toList())
         .build();
   }

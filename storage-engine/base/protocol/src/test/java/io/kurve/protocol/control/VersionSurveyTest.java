@@ -40,6 +40,11 @@ class VersionSurveyTest extends ControlFixture {
     assertThat(survey(stopped, running)).containsExactly(current("mds", running.toString()));
   }
 
+  @Test
+  void anMdsReportsThatItsImageHasBatches() throws Exception {
+    assertThat(get(client(identity(Role.CLI), mds()).supportsBatches())).isTrue();
+  }
+
   private void renew(Role role, String host, HostAndPort mds) throws Exception {
     var _ = get(client(identity(role), mds).metadata().renew(host, List.of(Samples.ATTACHMENT_ID)));
   }
