@@ -319,15 +319,16 @@ public final class Backups implements StoredBackups {
       }
     });
     untidy.addAll(unlisted);
-    List<String> warnings = new ArrayList<>();
+    CollectionSteps steps = new CollectionSteps();
     for (String volume : untidy) {
-      abandonStartedBefore(volume, repository.now().minus(abandonAfter));
-      if (unlisted.contains(volume) || hasEndedBackup(volume)) {
-        sweep(volume).ifPresent(warnings::add);
-      }
+      steps.run(() -> {
+        abandonStartedBefore(volume, repository.now().minus(abandonAfter));
+        return unlisted.contains(volume) || hasEndedBackup(volume)
+            ? sweep(volume).stream().toList()
+            : List.of();
+      });
     }
-    deleteLeases(leases::deleteInactive).ifPresent(warnings::add);
-    return warnings;
+    return steps.run(() -> deleteLeases(leases::deleteInactive).stream().toList()).finish();
   }
 
   /** Returns why garbage is left. */

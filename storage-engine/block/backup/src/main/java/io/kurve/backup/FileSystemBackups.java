@@ -8,7 +8,6 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.security.MasterKeyName;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -279,9 +278,10 @@ public final class FileSystemBackups implements StoredBackups {
 
   @Override
   public List<String> collectGarbage(Duration abandonAfter) {
-    List<String> warnings = new ArrayList<>(backups.collectGarbage(abandonAfter));
-    warnings.addAll(collectData(abandonAfter));
-    return warnings;
+    return new CollectionSteps()
+        .run(() -> backups.collectGarbage(abandonAfter))
+        .run(() -> collectData(abandonAfter))
+        .finish();
   }
 
   private List<String> collectData(Duration abandonAfter) {

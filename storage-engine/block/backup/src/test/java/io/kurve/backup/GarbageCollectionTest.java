@@ -2,8 +2,10 @@ package io.kurve.backup;
 
 import static io.kurve.backup.Rig.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.util.ArrayList;
@@ -89,6 +91,31 @@ final class GarbageCollectionTest {
     rig.now = rig.now.plus(Rig.WEEK).plusSeconds(1);
     assertThat(rig.backups().collectGarbage(Rig.WEEK)).isEmpty();
     assertThat(rig.keys(".*")).isEqualTo(kept);
+  }
+
+  @Test
+  void aVolumeThatRefusesDeletionsFailsTheCollectionAfterTheOthersAreCollected() {
+    leaveGarbageOfOtherVolumes();
+    FaultyBucket view = rig.view().failing("DELETE .*/deleted/.*", ErrorCode.REFUSED);
+
+    assertThatThrownBy(() -> new Backups(rig.repository(view)).collectGarbage(Rig.WEEK))
+        .isInstanceOfSatisfying(
+            KurveException.class,
+            failure -> assertThat(failure.code()).isEqualTo(ErrorCode.REFUSED));
+
+    assertThat(rig.keys(".*/deleted/.*")).isNotEmpty();
+    assertThat(rig.keys(".*/unlisted/.*")).isEmpty();
+  }
+
+  @Test
+  void aCollectionEndsWhenTheStoreIsDown() {
+    leaveGarbageOfOtherVolumes();
+    FaultyBucket view = rig.view().failing("DELETE .*/deleted/.*", ErrorCode.UNAVAILABLE);
+
+    assertThatThrownBy(() -> new Backups(rig.repository(view)).collectGarbage(Rig.WEEK))
+        .isInstanceOf(KurveException.class);
+
+    assertThat(rig.keys(".*/unlisted/.*")).isNotEmpty();
   }
 
   @Test

@@ -1,9 +1,9 @@
 package io.kurve.cli.command;
 
 import io.kurve.backup.Backups;
+import io.kurve.backup.CollectionSteps;
 import io.kurve.backup.FileSystemBackups;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -30,8 +30,10 @@ final class BackupCollectCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     try (BackupStore store = options.openToChange()) {
       List<String> warnings =
-          new ArrayList<>(new Backups(store.repository()).collectGarbage(abandon.age));
-      warnings.addAll(new FileSystemBackups(store.repository()).collectGarbage(abandon.age));
+          new CollectionSteps()
+              .run(() -> new Backups(store.repository()).collectGarbage(abandon.age))
+              .run(() -> new FileSystemBackups(store.repository()).collectGarbage(abandon.age))
+              .finish();
       return output.deleted(
           options.output,
           store,
