@@ -74,7 +74,7 @@ final class BatchJob implements Batch {
   }
 
   private boolean hasLostPod() {
-    return Jobs.failingSince(job)
+    return Jobs.stoppingSince(job)
         .filter(since -> now.isAfter(since.plus(MAX_WAIT_FOR_POD)))
         .isPresent();
   }

@@ -64,9 +64,10 @@ final class Jobs {
     return hasSucceeded(job) || condition(job, "Failed").isPresent();
   }
 
-  /** When Kubernetes gave up on the Job, which ends only once its pods are gone. */
-  static Optional<Instant> failingSince(Job job) {
+  /** When Kubernetes began to end the pods of a Job that has failed or is suspended. */
+  static Optional<Instant> stoppingSince(Job job) {
     return condition(job, "FailureTarget")
+        .or(() -> condition(job, "Suspended"))
         .map(JobCondition::getLastTransitionTime)
         .map(Instant::parse);
   }

@@ -72,7 +72,11 @@ record RestoreSlots(List<String> running) {
 
   /** Single claims leave one slot, or a few large updates would hold up all small ones. */
   static Optional<String> updateObstacle(List<Job> updates, boolean forBatch) {
-    List<Job> running = unfinished(updates).filter(job -> !Jobs.isSuspended(job)).toList();
+    // A Job whose pod is on a dead node never ends, and its claims need the slot.
+    List<Job> running =
+        unfinished(updates)
+            .filter(job -> !Jobs.isSuspended(job) && Jobs.stoppingSince(job).isEmpty())
+            .toList();
     long single = running.stream().filter(job -> !BatchJob.isBatch(job)).count();
     return running.size() >= MAX_UPDATES || (!forBatch && single >= MAX_UPDATES - 1)
         ? Optional.of("waiting for another update of a standby to end")

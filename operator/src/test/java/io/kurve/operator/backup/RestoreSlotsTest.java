@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
 import io.fabric8.kubernetes.api.model.batch.v1.JobSpec;
 import io.fabric8.kubernetes.api.model.batch.v1.JobStatus;
 import java.util.ArrayList;
@@ -32,6 +33,18 @@ class RestoreSlotsTest {
 
     updates.removeFirst();
     assertThat(RestoreSlots.updateObstacle(updates, false)).isEmpty();
+  }
+
+  @Test
+  void batchesOnADeadNodeLeaveTheirSlotsToTheJobsThatRepeatThem() {
+    Job lost = running(Map.of("kurve.io/batch-tasks", "a,b"));
+    JobCondition failing = new JobCondition();
+    failing.setType("FailureTarget");
+    failing.setStatus("True");
+    failing.setLastTransitionTime("2027-01-01T00:00:00Z");
+    lost.getStatus().setConditions(List.of(failing));
+
+    assertThat(RestoreSlots.updateObstacle(Collections.nCopies(6, lost), false)).isEmpty();
   }
 
   private static Job running(Map<String, String> annotations) {

@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobStatus;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.kurve.core.metadata.BatchTask;
 import io.kurve.core.metadata.ClaimHolds;
@@ -21,6 +22,7 @@ import io.kurve.operator.backup.Restores;
 import io.kurve.operator.reconcile.Secrets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -337,6 +339,27 @@ class NamespaceRestoresApiTest extends RestoreFixture {
 
     findGroup(3);
     assertThat(batches()).map(job -> tasks(job).size()).containsExactly(2);
+  }
+
+  @Test
+  void aSuspendedBatchOnADeadNodeHoldsUpItsClaimsOnlyForAMinute() {
+    runPod(followUntilABatchRuns(), "phase: Running");
+    patch(batches().getFirst(), "{'spec':{'suspend':true}}");
+    Job batch = batches().getFirst();
+    batch.setStatus(
+        parse(
+            "conditions: [{type: Suspended, status: 'True', lastTransitionTime: '%s'}]"
+                .formatted(Instant.now().truncatedTo(ChronoUnit.SECONDS)),
+            JobStatus.class));
+    world.admin.resource(batch).updateStatus();
+    passes();
+    assertThat(batches()).as("while a live node would end the pod").hasSize(1);
+
+    world.later = world.later.plusMinutes(2);
+    passes();
+
+    assertThat(batches()).isEmpty();
+    assertThat(arguments(copyOf("wal@2"))).doesNotContain("--small");
   }
 
   @Test
