@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.core.metadata.BatchTask;
 import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.JobManifests.Task;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.Duration;
@@ -41,9 +42,9 @@ final class BatchJob implements Batch {
     this.deletion = deletion;
   }
 
-  static List<Batch> among(Stream<Job> all, Jobs jobs, Instant now, Consumer<Job> deletion) {
+  static List<BatchJob> among(Stream<Job> all, Jobs jobs, Instant now, Consumer<Job> deletion) {
     return all.filter(BatchJob::isBatch)
-        .<Batch>map(job -> new BatchJob(job, jobs, now, deletion))
+        .map(job -> new BatchJob(job, jobs, now, deletion))
         .toList();
   }
 
@@ -62,6 +63,11 @@ final class BatchJob implements Batch {
   @Override
   public List<String> tasks() {
     return List.of(job.getMetadata().getAnnotations().getOrDefault(TASKS, "").split(",", -1));
+  }
+
+  /** The arguments of the task's commands. */
+  List<List<String>> commandsOf(String task) {
+    return JobManifests.commandsOf(job, task);
   }
 
   @Override

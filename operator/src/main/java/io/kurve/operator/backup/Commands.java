@@ -75,6 +75,11 @@ record Commands(BackupLocation location, Optional<String> keySecret) {
         "--keep=" + keep);
   }
 
+  /** A command of a batch, without the limit that applies there. */
+  Command unlimited(List<String> arguments) {
+    return command(arguments.stream().filter(word -> !word.equals(SMALL)).toList(), keySecret);
+  }
+
   /** Makes a prune leave the rest of the bucket to the daily collection. */
   static Command narrow(List<String> prune) {
     return new Command(prune).with("--own-garbage");

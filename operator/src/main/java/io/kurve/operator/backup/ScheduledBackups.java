@@ -47,7 +47,7 @@ final class ScheduledBackups {
   private final ClusterAccess cluster;
   private final ScheduleReport report;
   private final Jobs jobs;
-  private final List<Batch> batches;
+  private final List<BatchJob> batches;
 
   ScheduledBackups(
       KurveSchedule schedule, ClusterAccess cluster, ScheduleReport report, Jobs jobs) {
@@ -63,15 +63,13 @@ final class ScheduledBackups {
     for (ClaimProgress claim : running()) {
       String snapshot = claim.runningBackup().orElseThrow();
       Optional<Job> job = jobOf(claim);
-      Optional<Batch> batch = batchOf(claim);
+      Optional<BatchJob> batch = batchOf(claim);
       Batch.TaskState state =
           batch.map(found -> found.stateOf(jobName(claim))).orElse(Batch.TaskState.GIVEN_UP);
       if (state == Batch.TaskState.DONE) {
         warn(claim, batch.orElseThrow().result(jobName(claim)).orElseThrow().warnings());
         succeed(claim, snapshot, false);
-      } else if (state == Batch.TaskState.GIVEN_UP
-          && job.isEmpty()
-          && report.objectOf(claim).isEmpty()) {
+      } else if (batch.isEmpty() && job.isEmpty() && report.objectOf(claim).isEmpty()) {
         fail(claim, "backup " + snapshot + " was not started, because the claim is deleted");
       }
       claim.transfer = job.filter(found -> !Jobs.hasEnded(found)).flatMap(jobs::progress);
@@ -162,7 +160,7 @@ final class ScheduledBackups {
     long freeSlots =
         MOST_AT_ONCE - running().stream().filter(claim -> jobOf(claim).isPresent()).count();
     for (ClaimProgress claim : oldestFirst(running()).toList()) {
-      Optional<Batch> batch = batchOf(claim);
+      Optional<BatchJob> batch = batchOf(claim);
       boolean isSmall = batch.isEmpty() && fitsBatch(claim);
       if (jobOf(claim).isPresent()
           || batch
@@ -173,6 +171,10 @@ final class ScheduledBackups {
       }
       PersistentVolumeClaim object = report.objectOf(claim).orElse(null);
       if (object == null) {
+        if (batch.isPresent()) {
+          apply(repetition(claim, batch.get(), commands));
+          freeSlots--;
+        }
         continue;
       }
       Command create = create(client, commands, claim, object);
@@ -235,6 +237,20 @@ final class ScheduledBackups {
     } else {
       job = cluster.jobs().sequence(create, check, prune);
     }
+    return named(job, claim);
+  }
+
+  /** This may be the last backup of a deleted claim, whose labels only the batch still has. */
+  private ObjectNode repetition(ClaimProgress claim, BatchJob batch, Commands commands) {
+    List<List<String>> tried = batch.commandsOf(jobName(claim));
+    Task task =
+        new Task(
+            jobName(claim),
+            List.of(commands.unlimited(tried.getFirst()), new Command(tried.getLast())));
+    return named(cluster.jobs().task(Commands.batch(kindOf(claim)), task), claim);
+  }
+
+  private ObjectNode named(ObjectNode job, ClaimProgress claim) {
     job.withObject("/metadata").put("name", jobName(claim));
     job.withObject("/metadata/annotations").put(BackupLabelKeys.CLAIM, claim.title());
     return job;
@@ -283,7 +299,7 @@ final class ScheduledBackups {
   }
 
   /** The batch that has the claim's running backup, unless the claim's own Job has taken over. */
-  private Optional<Batch> batchOf(ClaimProgress claim) {
+  private Optional<BatchJob> batchOf(ClaimProgress claim) {
     String task = jobName(claim);
     return batches.stream()
         .filter(batch -> batch.tasks().contains(task) && jobOf(claim).isEmpty())

@@ -24,8 +24,8 @@ final class StandbyBatches {
   /** The batches with an outcome that a claim has not yet recorded in its status or by a Job. */
   private final Set<Batch> needed = new HashSet<>();
 
-  StandbyBatches(List<Batch> batches) {
-    this.batches = batches;
+  StandbyBatches(List<? extends Batch> batches) {
+    this.batches = List.copyOf(batches);
   }
 
   static String taskId(String volume, FoundBackup backup) {

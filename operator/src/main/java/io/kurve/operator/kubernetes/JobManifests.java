@@ -1,12 +1,15 @@
 package io.kurve.operator.kubernetes;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.metadata.BatchTask;
 import io.kurve.operator.api.KurveSchedule;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +37,8 @@ public final class JobManifests {
   /** More than the deadlines of a full batch's tasks add up to. */
   private static final Duration MAX_BATCH_DURATION = Duration.ofMinutes(30);
 
+  private static final String KEY_OPTION = "--encryption-key-file=" + EncryptionKeyMount.KEY_FILE;
+
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
@@ -53,9 +58,7 @@ public final class JobManifests {
     }
 
     private List<String> argumentsWithKey() {
-      return keySecret.isEmpty()
-          ? arguments
-          : with("--encryption-key-file=" + EncryptionKeyMount.KEY_FILE).arguments();
+      return keySecret.isEmpty() ? arguments : with(KEY_OPTION).arguments();
     }
   }
 
@@ -143,6 +146,24 @@ public final class JobManifests {
         .put("activeDeadlineSeconds", MAX_BATCH_DURATION.toSeconds())
         .remove("podFailurePolicy");
     return withTasks(job, List.of("backup", "batch", "--small"), tasks);
+  }
+
+  /** The commands of one task, as {@link #smallTasks} got them. Empty if the Job lacks the task. */
+  public static List<List<String>> commandsOf(Job batch, String task) {
+    return batch.getSpec().getTemplate().getSpec().getContainers().stream()
+        .flatMap(container -> container.getArgs().stream())
+        .filter(argument -> argument.startsWith("{\"id\":" + JSON.valueToTree(task)))
+        .flatMap(argument -> parseTask(argument.replace("$$", "$")).commands().stream())
+        .map(command -> command.stream().filter(word -> !word.equals(KEY_OPTION)).toList())
+        .toList();
+  }
+
+  private static BatchTask parseTask(String json) {
+    try {
+      return JSON.readValue(json, BatchTask.class);
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException("a batch's Job has an invalid task", e);
+    }
   }
 
   private static ObjectNode withTasks(ObjectNode job, List<String> batch, List<Task> tasks) {

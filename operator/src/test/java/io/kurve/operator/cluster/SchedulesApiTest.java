@@ -506,6 +506,26 @@ class SchedulesApiTest extends BackupFixture {
 
   @Test
   @Tag("long")
+  void aClaimThatIsDeletedDuringItsBatchStillGetsItsLastBackup() {
+    backUpOnce(1);
+    run();
+    List<List<String>> tried = commands("c0");
+    var claim = world.admin.persistentVolumeClaims().inNamespace(tenant).withName("c0");
+    patch(claim.get(), "{'metadata':{'finalizers':null}}");
+    claim.delete();
+
+    print(jobOf("c0"), line(task("c0"), 0, "too large"));
+    world.backupPass();
+
+    assertThat(isBatch(backupJob())).isFalse();
+    assertThat(tasks(backupJob()).getFirst().commands())
+        .containsExactly(
+            tried.getFirst().stream().filter(word -> !word.equals("--small")).toList(),
+            tried.getLast());
+  }
+
+  @Test
+  @Tag("long")
   void aBatchWhoseLogIsLostIsRepeatedByFourJobsAtATime() {
     List<String> names = backUpOnce(5);
     run();
