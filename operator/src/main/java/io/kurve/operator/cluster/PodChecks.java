@@ -26,7 +26,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -40,6 +42,9 @@ final class PodChecks {
       Set.of("kurve-operator", "kurve-csi-controller", "kurve-csi-node");
   private static final String RETRIED = "kurve.io/retried";
   private static final String FAILED = "FailedCreate";
+  private static final String CREATED = "SuccessfulCreate";
+  private static final Comparator<Event> BY_TIME =
+      Comparator.comparing(event -> Objects.requireNonNullElse(event.getLastTimestamp(), ""));
 
   /** Leaves space for the remedy in a condition's message. */
   private static final int MAX_REASON_LENGTH = 650;
@@ -58,6 +63,9 @@ final class PodChecks {
   private final String namespace;
   private final List<Pod> pods;
   private final Map<Map.Entry<String, String>, List<Pod>> podsByLabel = new HashMap<>();
+
+  /** By reason, and then by the UID of the event's object. */
+  private final Map<String, Map<String, Event>> latestEvents = new HashMap<>();
 
   PodChecks(Reconciliation reconciliation) {
     this.reconciliation = reconciliation;
@@ -191,21 +199,35 @@ final class PodChecks {
       return Optional.empty();
     }
     // An event outlives its cause, so only the latest attempt counts.
+    return latestEvent(workload, FAILED)
+        .filter(failure ->
+            latestEvent(workload, CREATED)
+                .filter(success -> BY_TIME.compare(success, failure) > 0)
+                .isEmpty())
+        .map(Event::getMessage);
+  }
+
+  private Optional<Event> latestEvent(Workload workload, String reason) {
+    return Optional.ofNullable(
+        latestEvents
+            .computeIfAbsent(reason, this::readLatestEvents)
+            .get(workload.object().getMetadata().getUid()));
+  }
+
+  /** One list serves all workloads, because each of a thousand disks may lack its pod. */
+  private Map<String, Event> readLatestEvents(String reason) {
     return Pages.stream(
             reconciliation
                 .client()
                 .v1()
                 .events()
                 .inNamespace(namespace)
-                .withField("involvedObject.uid", workload.object().getMetadata().getUid()))
-        .filter(event ->
-            FAILED.equals(event.getReason()) || "SuccessfulCreate".equals(event.getReason()))
-        .max(
-            Comparator.comparing(
-                    (Event event) -> Objects.requireNonNullElse(event.getLastTimestamp(), ""))
-                .thenComparing(event -> FAILED.equals(event.getReason())))
-        .filter(event -> FAILED.equals(event.getReason()))
-        .map(Event::getMessage);
+                .withField("reason", reason))
+        .collect(
+            Collectors.toMap(
+                event -> String.valueOf(event.getInvolvedObject().getUid()),
+                Function.identity(),
+                BinaryOperator.maxBy(BY_TIME)));
   }
 
   /** A controller's backoff grows to 17 minutes, but any change to its object ends the wait. */

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.kurve.operator.api.ClusterConditions;
+import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import java.util.HashMap;
@@ -38,6 +40,33 @@ class RequestCountsApiTest extends RestoreFixture {
                 lists(restart, "nodes")))
         .containsExactly(1L, 1L, 1L, 3L);
     assertThat(world.requestsOf(world::reconciliation)).allMatch(line -> line.startsWith("GET "));
+  }
+
+  @Test
+  void workloadsThatLackPodsShareOneListOfEvents() {
+    world
+        .pods(PodRole.CHUNKSERVER)
+        .forEach(pod -> world.admin.resource(pod).withGracePeriod(0).delete());
+
+    assertThat(lists(world.requestsOf(world::reconciliation), "events")).isOne();
+
+    StatefulSet refused = world.owned().of(StatefulSet.class, PodRole.CHUNKSERVER).getLast();
+    addEvent(refused, "SuccessfulCreate", 1);
+    addEvent(refused, "FailedCreate", 2);
+    assertThat(lists(world.requestsOf(world::reconciliation), "events")).isEqualTo(2);
+    assertThat(world.condition(ClusterConditions.PODS_READY).message())
+        .contains(Owned.name(refused), "attempt 2");
+
+    addEvent(refused, "SuccessfulCreate", 3);
+    world.reconciliation();
+    assertThat(world.condition(ClusterConditions.PODS_READY).reason())
+        .isEqualTo(Reason.PodNotReady);
+  }
+
+  private void addEvent(StatefulSet set, String reason, int attempt) {
+    world.create(
+        "{apiVersion: v1, kind: Event, metadata: {name: attempt-%1$d, namespace: %2$s}, involvedObject: {namespace: %2$s, uid: '%3$s'}, reason: %4$s, message: attempt %1$d, lastTimestamp: '2026-01-01T00:00:0%1$dZ'}"
+            .formatted(attempt, world.name, set.getMetadata().getUid(), reason));
   }
 
   @Test
