@@ -14,6 +14,7 @@ import io.kurve.operator.backup.PlannedState.Skipped;
 import io.kurve.operator.backup.RestorePorts.Child;
 import io.kurve.operator.backup.RestoreStep.Outcome;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.kubernetes.Quantities;
 import java.util.Comparator;
 import java.util.List;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Words the status of a restore of namespaces. Whenever the restore cannot go on by itself, the
@@ -40,8 +40,6 @@ record RestoreReport(
 
   /** A search's error may list clusters, and is followed only by one step. */
   private static final int MAX_SEARCH_ERROR_CHARACTERS = 800;
-
-  private static final int MAX_NAMED_CLAIMS = 10;
 
   record Findings(Phase phase, Map<String, Finding> conditions) {}
 
@@ -113,13 +111,6 @@ record RestoreReport(
     return claims.stream().flatMap(claim -> describe.apply(claim).stream()).findFirst();
   }
 
-  private static String list(List<String> items) {
-    return items.stream().limit(MAX_NAMED_CLAIMS).collect(Collectors.joining(", "))
-        + (items.size() > MAX_NAMED_CLAIMS
-            ? " and " + (items.size() - MAX_NAMED_CLAIMS) + " more"
-            : "");
-  }
-
   private static String quote(String text) {
     return quote(text, MAX_QUOTED_CHARACTERS);
   }
@@ -133,7 +124,7 @@ record RestoreReport(
   }
 
   private String skippedNames() {
-    return quote(list(skipped().stream().map(claim -> claim.name().toString()).toList()));
+    return quote(NameLists.of(skipped().stream().map(claim -> claim.name().toString()).toList()));
   }
 
   private Outcome summary() {
@@ -437,6 +428,6 @@ record RestoreReport(
     return pending.isEmpty()
         ? ""
         : "; a Pending claim cannot grow, so if a manifest requests more than its claim, apply it once that claim is bound: "
-            + list(pending);
+            + NameLists.of(pending);
   }
 }

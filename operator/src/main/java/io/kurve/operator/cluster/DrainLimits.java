@@ -10,6 +10,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.CloudProvider;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.reconcile.AbsenceTimers;
 import io.kurve.operator.reconcile.DiskOwnership;
@@ -97,18 +98,15 @@ final class DrainLimits {
       return Finding.good("no node's own disks hold more than one drain can rebuild");
     }
     Limit limit = limitOf(overloaded.getFirst().cloud()).orElseThrow();
-    List<String> names = overloaded.stream().map(LoadedNode::name).limit(MAX_NAMED_NODES).toList();
+    List<String> names = overloaded.stream().map(LoadedNode::name).toList();
     // A released reason, because the operators of earlier releases can read no other (ADR 113).
     return Finding.not(
         Reason.Degraded,
-        ("the local disks of %s%s hold more than the %s per node that a busy cluster rebuilds in the %d minutes that %s gives a drain,"
+        ("the local disks of %s hold more than the %s per node that a busy cluster rebuilds in the %d minutes that %s gives a drain,"
                 + " so an automatic node upgrade can fail or destroy data — hold such upgrades back and replace one node at a time,"
                 + " or move the data to chunkservers.volumeClaims; see docs/operate/replace-node.md")
             .formatted(
-                String.join(", ", names),
-                overloaded.size() > names.size()
-                    ? " and " + (overloaded.size() - names.size()) + " more"
-                    : "",
+                NameLists.of(names, MAX_NAMED_NODES),
                 new ByteSize(limit.rebuildableBytes(rate)),
                 limit.drain().toMinutes(),
                 limit.service()));

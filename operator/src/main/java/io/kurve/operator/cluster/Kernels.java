@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.NodeSystemInfo;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.reconcile.Reconciliation;
@@ -74,16 +75,7 @@ public final class Kernels {
             .filter(node -> isBefore(node.getValue(), major, minor))
             .map(node -> node.getKey() + " has " + node.getValue())
             .toList();
-    if (nodes.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        nodes.size() <= MOST_NAMED
-            ? String.join(", ", nodes)
-            : String.join(", ", nodes.subList(0, MOST_NAMED))
-                + " and "
-                + (nodes.size() - MOST_NAMED)
-                + " more");
+    return nodes.isEmpty() ? Optional.empty() : Optional.of(NameLists.of(nodes, MOST_NAMED));
   }
 
   public static boolean isBefore(String version, int major, int minor) {

@@ -31,6 +31,7 @@ import io.kurve.operator.etcd.ServiceAddresses;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.ClaimOrigins;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
@@ -246,7 +247,7 @@ public final class Teardown {
               reconciliation.cluster(),
               Reason.Wiping,
               "the wipe keeps the claims that are not known to hold this cluster's data: %s — if nobody needs their data, delete these claims"
-                  .formatted(String.join(", ", kept)),
+                  .formatted(NameLists.of(kept)),
               reconciliation.cluster().getMetadata().getUid());
     }
   }

@@ -9,6 +9,7 @@ import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.engine.Answer;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
@@ -98,7 +99,7 @@ public record FoundStores(List<FoundStore> selected, List<String> silentSites) {
         : Optional.of(
             "no disk agent answers on %s yet%s"
                 .formatted(
-                    String.join(", ", silentSites),
+                    NameLists.of(silentSites),
                     Stream.of(PodRole.DISK_AGENT, PodRole.CLAIM_AGENT)
                         .flatMap(role -> owned.of(Pod.class, role).stream())
                         .filter(pod -> !Pods.isReady(pod))

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.operator.kubernetes.NameLists;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -14,8 +15,6 @@ import java.util.stream.Collectors;
 final class TextReport {
   static final String NO_PROPOSAL =
       "No KurveCluster is proposed: too few nodes have an empty disk or other suitable storage.\n";
-
-  private static final int MAX_NAMED_NODES = 10;
 
   private TextReport() {}
 
@@ -44,13 +43,7 @@ final class TextReport {
   }
 
   private static String subject(List<String> nodes) {
-    if (nodes.size() > MAX_NAMED_NODES) {
-      return String.join(", ", nodes.subList(0, MAX_NAMED_NODES))
-          + " and "
-          + (nodes.size() - MAX_NAMED_NODES)
-          + " more: ";
-    }
-    return nodes.isEmpty() ? "" : String.join(", ", nodes) + ": ";
+    return nodes.isEmpty() ? "" : NameLists.of(nodes) + ": ";
   }
 
   private static String node(NodeResult result) {

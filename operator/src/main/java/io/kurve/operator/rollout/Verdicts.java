@@ -9,6 +9,7 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
@@ -45,9 +46,7 @@ public final class Verdicts {
     for (ClusterInspection.Reason reason : status.reasons()) {
       if (reason.code().equals("POOL_INCOMPLETE")) {
         String agents =
-            silentNodes.isEmpty()
-                ? ""
-                : "; no disk agent answers on " + String.join(", ", silentNodes);
+            silentNodes.isEmpty() ? "" : "; no disk agent answers on " + NameLists.of(silentNodes);
         return Finding.not(
             Reason.WaitingForDisks,
             reason.text()

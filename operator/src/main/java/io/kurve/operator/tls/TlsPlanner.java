@@ -8,6 +8,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.TlsSpec.Mode;
 import io.kurve.operator.api.TlsStep;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.NameLists;
 import io.kurve.operator.tls.TlsPlan.Delivery;
 import io.kurve.operator.tls.TlsPlan.Rotation;
 import io.kurve.pki.CertificateFacts;
@@ -33,7 +34,6 @@ import java.util.stream.Stream;
  * kubelets have had time to deliver it to the others.
  */
 final class TlsPlanner {
-  private static final int MAX_NAMES = 10;
 
   /** How far a cluster is in its life. */
   enum Life {
@@ -263,10 +263,7 @@ final class TlsPlanner {
   }
 
   private static Optional<String> names(List<String> all) {
-    String more = all.size() > MAX_NAMES ? " and " + (all.size() - MAX_NAMES) + " more" : "";
-    return all.isEmpty()
-        ? Optional.empty()
-        : Optional.of(all.stream().limit(MAX_NAMES).collect(Collectors.joining(", ", "", more)));
+    return all.isEmpty() ? Optional.empty() : Optional.of(NameLists.of(all));
   }
 
   private static Decision stepUnless(TlsPlan plan, TlsStep next, Optional<String> wait) {
