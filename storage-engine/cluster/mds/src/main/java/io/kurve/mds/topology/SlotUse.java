@@ -9,9 +9,11 @@ import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterFormat;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What the disks last reported about their slots. Building it takes time in proportion to the
@@ -32,9 +34,23 @@ public final class SlotUse {
   private final Map<ChunkserverId, Long> awaitedLayerBytes = new HashMap<>();
 
   SlotUse(Collection<CopysetRecord> copysets, List<ChunkserverReport> reports) {
+    // Each new volume and segment builds this, so copysets without extents get no entries.
+    Set<CopysetKey> withExtents = new HashSet<>();
     for (ChunkserverReport report : reports) {
       reported.put(report.replica().chunkserver(), report.capacity());
       for (CopysetReport replica : report.copysets()) {
+        if (replica.extentSlots() != 0
+            || replica.layerBytes() != 0
+            || replica.layerPercent() != 0) {
+          withExtents.add(replica.copyset());
+        }
+      }
+    }
+    for (ChunkserverReport report : reports) {
+      for (CopysetReport replica : report.copysets()) {
+        if (!withExtents.contains(replica.copyset())) {
+          continue;
+        }
         awaitedLayerBytes.merge(report.replica().chunkserver(), -replica.layerBytes(), Long::sum);
         furthest.merge(
             replica.copyset(),
@@ -44,9 +60,12 @@ public final class SlotUse {
     }
     for (CopysetRecord copyset : copysets) {
       CopysetReport newest = furthest.get(copyset.copyset());
-      long slots = newest == null ? 0 : newest.extentSlots();
+      if (newest == null) {
+        continue;
+      }
+      long slots = newest.extentSlots();
       ofCopyset.put(copyset.copyset().id(), slots);
-      long bytes = newest == null ? 0 : newest.layerBytes();
+      long bytes = newest.layerBytes();
       layerBytes.put(copyset.copyset().id(), bytes);
       copyset
           .members()
