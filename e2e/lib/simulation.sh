@@ -73,6 +73,8 @@ start_operator() {
 
 start_csi_controller() {
   local sidecar
+  unpack_secret kurve-clusters "$simulation/clusters"
+  unpack_secret kurve-clusters-admin "$simulation/clusters"
   service_account kurve-csi-controller
   container_words kurve-csi-controller kurve
   # The operator has that port.
@@ -110,13 +112,13 @@ start_simulated_disks() {
 }
 
 create_bound_claims() {
-  unpack_secret kurve-clusters "$simulation/clusters"
-  unpack_secret kurve-clusters-admin "$simulation/clusters"
-  # These two would write to each claim and volume that is not complete yet.
+  claim bound-1 kurve-ext4 10Gi
+  await "the first claim has a complete KurveVolume" says . field kurvevolumes '{.items[*].status.used}'
+  # These two would act on a claim or volume whose other objects they have not seen yet.
   end_process controllers
   end_process operator
   test_program operator io.kurve.operator.scale.BoundClaims "${light_jvm[@]}"
-  "${program[@]}" "$simulation/clusters/.kurve.admin" $bound_count >"$run/log/bound-claims.log"
+  "${program[@]}" "$simulation/clusters/.kurve.admin" $bound_count
   start_controller_manager
   start_operator
 }
@@ -169,7 +171,7 @@ END
   await "the cluster has $disk_count disks" has_all_disks
   figure "$node_count nodes and $disk_count disks, from helm install to healthy: $((SECONDS - begin)) s"
   begin=$SECONDS
-  create_bound_claims
   start_csi_controller
+  create_bound_claims
   figure "$bound_count bound claims are created: $((SECONDS - begin)) s"
 }
