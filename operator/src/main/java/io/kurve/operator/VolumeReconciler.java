@@ -10,7 +10,6 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.kubernetes.Owned;
-import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.volume.UserVolumes;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -18,10 +17,10 @@ import java.util.concurrent.TimeUnit;
 /** When a KurveVolume that a user has made gets a pass: at each change, and by the clock. */
 @ControllerConfiguration(
     finalizerName = "kurve.io/volume",
-    informer =
-        @Informer(
-            labelSelector = "!" + KurveVolume.MIRROR,
-            informerListLimit = Pages.OBJECTS_PER_PAGE),
+    // Without a limit, the API server answers from its cache. With one, it decodes every mirror
+    // from
+    // etcd to fill the first page, which can take longer than a request may.
+    informer = @Informer(labelSelector = "!" + KurveVolume.MIRROR),
     maxReconciliationInterval =
         @MaxReconciliationInterval(interval = 15, timeUnit = TimeUnit.SECONDS))
 final class VolumeReconciler implements Reconciler<KurveVolume>, Cleaner<KurveVolume> {

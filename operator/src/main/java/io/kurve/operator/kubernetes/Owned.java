@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Namespaced;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,6 +29,9 @@ public final class Owned {
 
   private static final String DIGEST = "kurve.io/applied";
   private static final String MANAGER = "kurve-operator";
+
+  /** The API server's own limit for a request. */
+  private static final int SCAN_TIMEOUT_MILLIS = 60_000;
 
   private final KubernetesClient client;
   private final String namespace;
@@ -84,9 +88,19 @@ public final class Owned {
     Pages.stream(
             Namespaced.class.isAssignableFrom(kind)
                 ? client.resources(kind).inNamespace(namespace).withLabel(CLUSTER, cluster)
-                : client.resources(kind).withLabel(CLUSTER, cluster))
+                : patientClient().resources(kind).withLabel(CLUSTER, cluster))
         .forEach(object -> byName.put(name(object), object));
     return new Listing(byName, new HashSet<>());
+  }
+
+  /** To fill one page, the API server may have to decode the PersistentVolumes of all claims. */
+  private KubernetesClient patientClient() {
+    return client
+        .newClient(
+            new RequestConfigBuilder(client.getConfiguration().getRequestConfig())
+                .withRequestTimeout(SCAN_TIMEOUT_MILLIS)
+                .build())
+        .adapt(KubernetesClient.class);
   }
 
   /** Whether the object exists, and was last applied from another manifest. */
