@@ -410,6 +410,20 @@ final class KubectlPluginTest {
             "fs list -o json");
   }
 
+  /** The Lease would otherwise look expired after the lists of a large cluster. */
+  @Test
+  void whyReadsTheOperatorsLeaseLast() throws Exception {
+    write("pods", MDS + "operator-1|operator||then|True||||\n");
+
+    assertThat(run("why").exit()).isZero();
+
+    assertThat(lines("calls"))
+        .filteredOn(line -> line.contains("get "))
+        .last()
+        .asString()
+        .contains("get leases");
+  }
+
   /** The stand-in has no definition of KurveSchedule, like a cluster of the first release. */
   @Test
   void whyWorksWhileOnlyTheChartIsUpgraded() throws Exception {
