@@ -5,4 +5,8 @@ record BackupPlace(String volume, BackupId id) {
   static BackupPlace of(Backup backup) {
     return new BackupPlace(backup.name().volume(), backup.id());
   }
+
+  static BackupPlace of(Catalog.Entry entry) {
+    return new BackupPlace(entry.name().volume(), entry.id());
+  }
 }

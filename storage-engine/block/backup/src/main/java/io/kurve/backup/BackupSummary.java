@@ -79,17 +79,17 @@ record BackupSummary(
         Backups.passedOverWarning(backup));
   }
 
-  /** The summary of the same backup, which a second read has not found complete. */
-  BackupSummary passedOver(Backup found) {
+  /** The summary of the same backup, which has turned out not to be complete. */
+  BackupSummary passedOver(Optional<String> reason) {
     return new BackupSummary(
-        series,
-        idHigh,
-        idLow,
-        snapshotName,
-        snapshotId,
-        takenMillis,
-        false,
-        Backups.passedOverWarning(found));
+        series, idHigh, idLow, snapshotName, snapshotId, takenMillis, false, reason);
+  }
+
+  /** Whether a later listing shows that the backup has been finished or damaged. */
+  boolean hasChangedIn(Catalog.Entry entry) {
+    return isComplete
+        ? entry.has(Catalog.Mark.DAMAGED)
+        : warning.isEmpty() && entry.has(Catalog.Mark.MANIFEST);
   }
 
   BackupId id() {

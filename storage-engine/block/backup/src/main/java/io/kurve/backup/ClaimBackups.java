@@ -142,7 +142,7 @@ public final class ClaimBackups {
     for (int end = 1; end <= complete.size(); end++) {
       if (end == complete.size() || BY_GROUP.compare(complete.get(start), complete.get(end)) != 0) {
         List<BackupSummary> members = complete.subList(start, end);
-        String size = String.valueOf(by(members, BackupSummary::claim).size());
+        String size = sizeOf(members);
         members.stream()
             .filter(one -> !one.isGrouped() || one.groupSize().equals(size))
             .forEach(usable::add);
@@ -150,6 +150,36 @@ public final class ClaimBackups {
       }
     }
     return usable;
+  }
+
+  /**
+   * The backups of those groups that have a member without any record, and that are newer than
+   * their schedule's usable backups.
+   */
+  static List<BackupSummary> inLackingGroups(List<BackupSummary> all, Chronology chronology) {
+    Comparator<BackupSummary> order = chronology.summaryOrder();
+    List<BackupSummary> lacking = new ArrayList<>();
+    List<BackupSummary> grouped =
+        all.stream().filter(one -> one.isOfClaim() && one.isGrouped()).toList();
+    for (List<BackupSummary> backups : by(grouped, BackupSummary::namespace).values()) {
+      Map<String, BackupSummary> newest = newestBy(usable(backups), BackupSummary::schedule, order);
+      backups.stream()
+          .filter(one -> {
+            BackupSummary last = newest.get(one.schedule());
+            return last == null
+                || (BY_GROUP.compare(one, last) != 0 && order.compare(one, last) > 0);
+          })
+          .collect(Collectors.groupingBy(one -> List.of(one.schedule(), one.taken())))
+          .values()
+          .stream()
+          .filter(members -> !members.getFirst().groupSize().equals(sizeOf(members)))
+          .forEach(lacking::addAll);
+    }
+    return lacking;
+  }
+
+  private static String sizeOf(List<BackupSummary> members) {
+    return String.valueOf(by(members, BackupSummary::claim).size());
   }
 
   static <K> Map<K, BackupSummary> newestBy(

@@ -14,6 +14,7 @@ import java.util.UUID;
 
 /** What a {@link ClaimFinder} looks for. */
 public final class ClaimQuery {
+  private final String store;
   private final List<String> namespaces;
   private final NamespacePatterns patterns;
   private final Map<String, String> labels;
@@ -22,15 +23,18 @@ public final class ClaimQuery {
   private final Set<String> needed;
 
   /**
+   * @param store the location of the bucket or the folder
    * @param namespaces names or patterns
    * @param needed the ids of backups that are checked and leased, whether or not they are chosen
    */
   public ClaimQuery(
+      String store,
       List<String> namespaces,
       Map<String, String> labels,
       Optional<UUID> cluster,
       Optional<Instant> asOf,
       Set<String> needed) {
+    this.store = store;
     this.namespaces = List.copyOf(namespaces);
     this.patterns = new NamespacePatterns(namespaces);
     this.labels = new TreeMap<>(labels);
@@ -60,9 +64,15 @@ public final class ClaimQuery {
     return asOf.filter(taken.truncatedTo(ChronoUnit.SECONDS)::isAfter).isEmpty();
   }
 
-  /** The same for queries that select the same backups, whatever their times are. */
-  String digest() {
+  /**
+   * The same for queries that select the same backups, whatever their times are.
+   *
+   * @param folder of the backups within the store
+   */
+  String digest(String folder) {
     return Sha256.hex(
-        List.of(namespaces, labels, cluster).toString().getBytes(StandardCharsets.UTF_8));
+        List.of(store, folder, namespaces, labels, cluster)
+            .toString()
+            .getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -29,7 +29,7 @@ record SearchCursor(String query, Instant lastFullSearch, Instant since, Followe
 
   private static final Pattern FORMAT =
       Pattern.compile(
-          "1/(?<query>\\w+)/(?<full>\\d{1,15})/(?<since>-?\\d{1,15})/(?<floors>[^/]+)/(?<anchors>[^/]+)");
+          "1/(?<query>\\w+)/(?<full>\\d{1,15})/(?<since>-?\\d{1,15})/(?<floors>[^/]*)/(?<anchors>[^/]*)");
   private static final Pattern FLOOR = Pattern.compile(BackupName.PART + "=" + BackupId.PATTERN);
 
   /** Empty for any other text, such as another release's cursor. */
@@ -54,7 +54,8 @@ record SearchCursor(String query, Instant lastFullSearch, Instant since, Followe
   }
 
   private static Stream<String> items(Matcher parts, String group) {
-    return Stream.of(parts.group(group).split(",", -1));
+    String list = parts.group(group);
+    return list.isEmpty() ? Stream.empty() : Stream.of(list.split(",", -1));
   }
 
   /** Empty if the cursor is too long to be passed on. */
@@ -78,9 +79,13 @@ record SearchCursor(String query, Instant lastFullSearch, Instant since, Followe
     return items.sorted().collect(Collectors.joining(","));
   }
 
-  boolean isUsable(ClaimQuery asked, Instant now) {
-    return query.equals(asked.digest())
+  boolean isUsable(String askedQuery, Instant now) {
+    return query.equals(askedQuery)
         && Duration.between(lastFullSearch, now).abs().compareTo(MAX_AGE) < 0;
+  }
+
+  SearchCursor withSince(Instant earlier) {
+    return new SearchCursor(query, lastFullSearch, earlier, followed);
   }
 
   /** Whether the next search must read this backup. */

@@ -27,6 +27,7 @@ final class ClaimFinderTest {
   private static final List<String> CLAIMS = List.of("data", "wal", "logs");
 
   private Rig rig = new Rig();
+  private String store = "bucket";
   private List<String> namespaces = List.of("shop*");
   private Set<String> needed = Set.of();
   private String cursor = "";
@@ -83,6 +84,7 @@ final class ClaimFinderTest {
 
   private ClaimQuery query() {
     return new ClaimQuery(
+        store,
         namespaces,
         Map.of(),
         Optional.empty(),
@@ -135,6 +137,204 @@ final class ClaimFinderTest {
     assertThat(chosen(follow()))
         .as("the claims")
         .containsExactly("shop/data db@s4", "shop/new new@s6", "shop-2/moved other@s5");
+    assertThat(reads).isEqualTo(3);
+  }
+
+  /** Starts the backups of some members of a group in the namespace shop. */
+  private List<Description> startGroup(Instant taken, int size, String... claims) {
+    return Stream.of(claims)
+        .map(claim -> {
+          Map<String, String> labels = labels("shop", claim);
+          labels.put(BackupLabelKeys.GROUP_SIZE, String.valueOf(size));
+          return start(claim, taken, labels);
+        })
+        .toList();
+  }
+
+  private List<Description> backUpGroup(String... claims) {
+    rig.now = rig.now.plus(Duration.ofMinutes(2));
+    return startGroup(rig.now, claims.length, claims).stream().map(this::finish).toList();
+  }
+
+  private void prune(List<Description> backups) {
+    backups.stream()
+        .flatMap(one -> rig.keys(".*" + one.id() + ".*").stream())
+        .forEach(key -> rig.repository(rig.bucket).delete(key));
+  }
+
+  /** Leaves a cursor for the group of shop/a, whose source is 39 minutes behind another writer. */
+  private Instant followALaggingGroup() {
+    backUpGroup("a");
+    Instant lagging = rig.now.plusSeconds(60);
+    rig.now = rig.now.plus(Duration.ofMinutes(30));
+    backUp("other", "audit", "data");
+    assertThat(chosen(follow())).containsExactly("shop/a a@s1");
+    return lagging;
+  }
+
+  private void uploadLate(Instant taken, int size, String... claims) {
+    Instant now = rig.now;
+    rig.now = taken;
+    startGroup(taken, size, claims).forEach(this::finish);
+    rig.now = now;
+  }
+
+  @Test
+  void r3AStandbyFindsANewMemberOfAGroupAtOnceAlthoughItsIdIsOld() {
+    uploadLate(followALaggingGroup(), 2, "a", "new");
+
+    assertThat(chosen(follow())).containsExactly("shop/a a@s3", "shop/new new@s4");
+    assertThat(reads).isEqualTo(4);
+  }
+
+  @Test
+  void aStandbyKeepsLookingForTheMemberThatAGroupLacks() {
+    Instant taken = followALaggingGroup();
+    uploadLate(taken, 2, "a");
+    assertThat(chosen(follow())).containsExactly("shop/a a@s1");
+    uploadLate(taken, 2, "new");
+
+    assertThat(chosen(follow())).containsExactly("shop/a a@s3", "shop/new new@s4");
+    assertThat(SearchCursor.parse(cursor).orElseThrow().since()).isAfter(taken);
+  }
+
+  @Test
+  void aGroupThatHasLackedAMemberForADayWidensNoSearch() {
+    backUpGroup("a");
+    uploadLate(rig.now.plusSeconds(60), 2, "a");
+    backUp("other", "audit", "data");
+    rig.now = rig.now.plus(Duration.ofHours(25));
+    backUp("other", "audit", "data");
+    follow();
+
+    follow();
+    assertThat(reads).isEqualTo(3);
+  }
+
+  /** A search during which the first site acts, after the first record has been read. */
+  private ClaimFinder.Result searchDuring(Runnable change) {
+    reads = 0;
+    Runnable onRead =
+        () -> {
+          if (++reads == 1) {
+            change.run();
+          }
+        };
+    return new ClaimFinder(rig.repository(rig.bucket), query(), onRead, 0)
+        .search(new Extent.Changes(cursor), Optional.empty());
+  }
+
+  /** Puts the volumes "a" and "z" into different pages of the catalog's listing. */
+  private void fillTwoPages() {
+    for (int i = 0; i < Repository.PAGE_KEYS; i++) {
+      finish(start("m" + i / 100, rig.now, labels("audit", "data")));
+    }
+    lastSnapshot = 2000;
+  }
+
+  @Test
+  void r3ASlowSearchFindsACompleteGroupAlthoughTheSchedulePrunes() {
+    fillTwoPages();
+    List<Description> first = backUpGroup("a", "z");
+    Instant started = rig.now;
+
+    ClaimFinder.Result result =
+        searchDuring(() -> {
+          backUpGroup("a", "z");
+          prune(first);
+        });
+
+    assertThat(chosen(result)).containsExactly("shop/a a@s2003", "shop/z z@s2004");
+    assertThat(result.warnings()).isEmpty();
+    assertThat(reads).as("each record once").isEqualTo(Repository.PAGE_KEYS + 3);
+    cursor = result.cursor().orElseThrow();
+    assertThat(SearchCursor.parse(cursor).orElseThrow().since())
+        .isEqualTo(started.minus(Duration.ofMinutes(15)));
+    follow();
+    assertThat(SearchCursor.parse(cursor).orElseThrow().lastFullSearch()).isEqualTo(started);
+  }
+
+  @Test
+  void aSlowSearchFindsAMemberThatHasJoinedOnAVolumeItHasPassed() {
+    fillTwoPages();
+    List<Description> first = backUpGroup("a", "z");
+
+    ClaimFinder.Result result =
+        searchDuring(() -> {
+          backUpGroup("a", "b", "z");
+          prune(first);
+        });
+
+    assertThat(chosen(result))
+        .containsExactly("shop/a a@s2003", "shop/b b@s2004", "shop/z z@s2005");
+    assertThat(reads).isEqualTo(Repository.PAGE_KEYS + 4);
+  }
+
+  @Test
+  void aSlowSearchSeesWhatHasBeenFinishedDeletedOrDamagedMeanwhile() {
+    backUp("db", "shop", "data");
+    Description deleted = backUp("db", "shop", "data");
+    Description damaged = backUp("files", "shop", "files");
+    Description upload = start("log", rig.now, labels("shop", "wal"));
+
+    ClaimFinder.Result result =
+        searchDuring(() -> {
+          rig.now = rig.now.plus(Duration.ofMinutes(10));
+          catalog().markDeleted(entryOf(deleted));
+          catalog().markDamaged(entryOf(damaged));
+          finish(upload);
+        });
+
+    assertThat(chosen(result))
+        .containsExactly("shop/data db@s1", "shop/files INCOMPLETE", "shop/wal log@s4");
+  }
+
+  @Test
+  void aChosenGroupThatIsPrunedBeforeItsSecondReadGivesWayToItsSuccessor() {
+    List<Description> first = backUpGroup("a", "b");
+    finish(start("z", rig.now, labels("audit", "data")));
+
+    ClaimFinder.Result result =
+        searchDuring(() -> {
+          startGroup(rig.now.plusSeconds(1), 2, "a", "b").forEach(this::finish);
+          prune(first.subList(0, 1));
+        });
+
+    assertThat(chosen(result)).containsExactly("shop/a a@s4", "shop/b b@s5");
+  }
+
+  @Test
+  void aStandbyReadsEverythingWhenItsChosenBackupGoesBeforeTheSecondRead() {
+    Description newest = followOneClaim();
+
+    assertThat(chosen(searchDuring(() -> prune(List.of(newest)))))
+        .containsExactly("shop/data db@s3");
+  }
+
+  @Test
+  void aCursorWithoutAnchorsIsIgnoredInAnotherStore() {
+    backUp("other", "audit", "data");
+    follow();
+    rig = new Rig();
+    store = "another bucket";
+    rig.now = rig.now.minus(Duration.ofHours(1));
+    backUp("db", "shop", "data");
+    rig.now = rig.now.plus(Duration.ofHours(1));
+
+    assertThat(chosen(follow())).containsExactly("shop/data db@s2");
+  }
+
+  @Test
+  void aStandbyWithoutAnyBackupReadsOnlyTheNewOnes() {
+    for (int i = 0; i < 5; i++) {
+      backUp("other", "audit", "data");
+    }
+    assertThat(follow().choices()).isEmpty();
+    follow();
+    assertThat(reads).isEqualTo(2);
+
+    backUp("db", "shop", "data");
+    assertThat(chosen(follow())).containsExactly("shop/data db@s6");
     assertThat(reads).isEqualTo(3);
   }
 
@@ -227,11 +427,6 @@ final class ClaimFinderTest {
     Description only = backUp("db", "shop", "data");
     backUp("log", "shop", "wal");
     Description newer = backUp("log", "shop", "wal");
-    Runnable prune =
-        () ->
-            Stream.of(only, newer)
-                .flatMap(one -> rig.keys(".*" + one.id() + ".*").stream())
-                .forEach(key -> rig.repository(rig.bucket).delete(key));
 
     ClaimFinder.Result result =
         new ClaimFinder(
@@ -239,7 +434,7 @@ final class ClaimFinderTest {
                 query(),
                 () -> {
                   if (++reads == 3) {
-                    prune.run();
+                    prune(List.of(only, newer));
                   }
                 })
             .search(new Extent.Everything(), Optional.empty());

@@ -364,7 +364,8 @@ final class FileSystemBackupsTest {
     ClaimFinder finder =
         new ClaimFinder(
             rig.repository(view),
-            new ClaimQuery(List.of("*"), Map.of(), Optional.empty(), Optional.empty(), Set.of(id)),
+            new ClaimQuery(
+                "bucket", List.of("*"), Map.of(), Optional.empty(), Optional.empty(), Set.of(id)),
             () -> {});
     ClaimFinder.Extent extent = new ClaimFinder.Extent.Needed(Set.of("fs"));
 

@@ -54,6 +54,8 @@ final class LargeBucketTest {
                 listings++;
               } else if (request.startsWith("GET")) {
                 reads++;
+                // A full search then takes minutes, and lists its volumes again.
+                now = now.plusMillis(1);
               }
               if ((listings + reads) % (BACKUPS / 30) == 0) {
                 heapBytes = Math.max(heapBytes, LiveHeap.bytes() - before);
@@ -75,7 +77,7 @@ final class LargeBucketTest {
   private ClaimFinder.Result search(
       String title, List<String> namespaces, Extent extent, Set<String> needed) {
     ClaimQuery query =
-        new ClaimQuery(namespaces, Map.of(), Optional.empty(), Optional.empty(), needed);
+        new ClaimQuery("bucket", namespaces, Map.of(), Optional.empty(), Optional.empty(), needed);
     return measure(
         title,
         repository ->

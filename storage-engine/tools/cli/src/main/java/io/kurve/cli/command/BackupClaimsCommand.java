@@ -94,7 +94,7 @@ final class BackupClaimsCommand implements Callable<Integer> {
     }
     Map<String, String> wanted = labels.labels();
     try (BackupStore store = options.openToRead()) {
-      ClaimsView view = search(store.repository(), wanted);
+      ClaimsView view = search(store, wanted);
       if (!options.output.json()) {
         view.warnings().forEach(warning -> session.console().progress("warning: " + warning));
       }
@@ -104,7 +104,8 @@ final class BackupClaimsCommand implements Callable<Integer> {
   }
 
   /** The operator sets the variables, which an older image ignores. */
-  private ClaimsView search(Repository repository, Map<String, String> wanted) {
+  private ClaimsView search(BackupStore store, Map<String, String> wanted) {
+    Repository repository = store.repository();
     Optional<RestoreLeases> leases =
         variable("KURVE_LEASE_HOLDER")
             .map(holder ->
@@ -112,6 +113,7 @@ final class BackupClaimsCommand implements Callable<Integer> {
                     repository, holder, new TransferProgress(session.console(), "leasing")));
     ClaimQuery query =
         new ClaimQuery(
+            store.locationOf(""),
             Objects.requireNonNullElse(namespaces, List.of("*")),
             wanted,
             Optional.ofNullable(source),
