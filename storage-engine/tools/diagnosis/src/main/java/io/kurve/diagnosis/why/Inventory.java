@@ -29,9 +29,9 @@ import java.util.stream.Stream;
  * Kubernetes objects, a cluster's status, or that cluster's disks, file systems, pools or deleted
  * volumes.
  *
- * <p>A cluster may have 20,000 volumes, so only those that the claims of one namespace name are
- * kept. Claims must therefore come before PersistentVolumes, and those before VolumeAttachments and
- * KurveVolumes.
+ * <p>A cluster may have 20,000 volumes, so only those of the claim or pod in question are kept.
+ * Pods and claims must therefore come before PersistentVolumes, and those before VolumeAttachments
+ * and KurveVolumes.
  */
 final class Inventory {
   static final String DRIVER = "csi.kurve.io";
@@ -44,22 +44,27 @@ final class Inventory {
 
   private final String kurveNamespace;
   private final String claimNamespace;
+  private final String subject;
   private final Instant now;
   private final Map<String, Map<String, Resource>> byKind = new HashMap<>();
-  private final Set<String> volumeNames = new HashSet<>();
   private final Set<String> handles = new HashSet<>();
   private final Map<String, String> handleByVolume = new HashMap<>();
   private final List<MdsAnswers> answers = new ArrayList<>();
 
-  private Inventory(String kurveNamespace, String claimNamespace, Instant now) {
+  private Inventory(String kurveNamespace, String claimNamespace, String subject, Instant now) {
     this.kurveNamespace = kurveNamespace;
     this.claimNamespace = claimNamespace;
+    this.subject = subject;
     this.now = now;
   }
 
-  static Inventory read(InputStream in, String kurveNamespace, String claimNamespace, Instant now)
+  /**
+   * @param subject pvc/NAME, pod/NAME or empty
+   */
+  static Inventory read(
+      InputStream in, String kurveNamespace, String claimNamespace, String subject, Instant now)
       throws IOException {
-    Inventory inventory = new Inventory(kurveNamespace, claimNamespace, now);
+    Inventory inventory = new Inventory(kurveNamespace, claimNamespace, subject, now);
     ObjectMapper mapper = new ObjectMapper();
     try (JsonParser parser = mapper.createParser(in)) {
       while (parser.nextToken() == JsonToken.START_OBJECT) {
@@ -100,7 +105,9 @@ final class Inventory {
     }
     boolean wanted =
         switch (object.kind()) {
-          case "PersistentVolume" -> volumeNames.contains(object.name());
+          case "PersistentVolume" ->
+              claimsOfSubject()
+                  .anyMatch(claim -> claim.text("/spec/volumeName").equals(object.name()));
           case "VolumeAttachment" -> handles.contains(handleOf(object));
           case "KurveVolume" ->
               handles.contains(object.text("/status/handle"))
@@ -113,13 +120,19 @@ final class Inventory {
       byKind
           .computeIfAbsent(object.kind(), _ -> new TreeMap<>())
           .put(object.namespace() + "/" + object.name(), object);
-      if (object.has("/spec/volumeName") && object.namespace().equals(claimNamespace)) {
-        volumeNames.add(object.text("/spec/volumeName"));
-      }
       if (object.has("/spec/csi/volumeHandle")) {
         handles.add(object.text("/spec/csi/volumeHandle"));
       }
     }
+  }
+
+  private Stream<Resource> claimsOfSubject() {
+    String name = subject.substring(subject.indexOf('/') + 1);
+    Stream<String> claims =
+        subject.startsWith("pod/")
+            ? named("Pod", claimNamespace, name).stream().flatMap(ClaimTrace::claimsOf)
+            : Stream.of(name);
+    return claims.flatMap(claim -> named("PersistentVolumeClaim", claimNamespace, claim).stream());
   }
 
   /** An attachment names only the first of the handle's PersistentVolumes to reach its node. */

@@ -23,7 +23,7 @@ public final class Why {
 
   public static Explanation everything(InputStream objects, String kurveNamespace, Instant now)
       throws IOException {
-    Why why = new Why(Inventory.read(objects, kurveNamespace, "", now));
+    Why why = new Why(Inventory.read(objects, kurveNamespace, "", "", now));
     why.clusters();
     why.troubledClaims();
     return why.findings.explanation();
@@ -41,7 +41,7 @@ public final class Why {
           "'" + subject + "' is neither a claim nor a pod",
           "name pvc/NAME or pod/NAME");
     }
-    Why why = new Why(Inventory.read(objects, kurveNamespace, namespace, now));
+    Why why = new Why(Inventory.read(objects, kurveNamespace, namespace, subject, now));
     boolean isPod = subject.startsWith("pod/");
     Resource found =
         why.inventory

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,7 +187,10 @@ abstract class KubernetesFixture {
 
   private InputStream input() {
     ObjectNode list = parse("{apiVersion: v1, items: [], kind: List, metadata: {}}");
-    list.withArray("items").addAll(objects.values());
+    // The plugin lists pods before volumes.
+    objects.values().stream()
+        .sorted(Comparator.comparing(object -> !object.path("kind").asText().equals("Pod")))
+        .forEach(list.withArray("items")::add);
     String answers = "\n" + status + (disksAreListed ? "\n" + disks : "") + otherLists;
     String text = list.toPrettyString() + (mdsPodRuns ? answers : "");
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
