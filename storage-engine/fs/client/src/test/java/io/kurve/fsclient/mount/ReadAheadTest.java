@@ -71,7 +71,9 @@ final class ReadAheadTest {
       await(
           "the full window",
           () -> host.read(file, 20 * MIB - 1, 1).length == 1 && host.cachedBytes() >= 84 * MIB);
-      assertThat(fs.slices.gets).filteredOn(length -> length == BLOCK_BYTES).hasSize(21);
+      assertThat(host.cachedBytes()).isEqualTo(84 * MIB);
+      // In its own five blocks, the reader may overtake a fetch ahead and get the block in parts.
+      assertThat(fs.slices.gets).filteredOn(length -> length == BLOCK_BYTES).hasSizeBetween(16, 21);
     }
   }
 
