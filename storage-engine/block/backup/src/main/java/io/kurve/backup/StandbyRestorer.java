@@ -71,9 +71,27 @@ public final class StandbyRestorer {
   }
 
   public BackupRestorer.Restored run() {
+    return run(true);
+  }
+
+  /**
+   * Creates no volume. A batch on an unreachable node may still run after its standby was deleted,
+   * and nothing would delete a new volume.
+   */
+  public BackupRestorer.Restored updateExisting() {
+    return run(false);
+  }
+
+  private BackupRestorer.Restored run(boolean mayCreate) {
     try (Download download = open(request.backup())) {
       Description backup = download.description();
       Optional<VolumeAdmin.VolumeUse> existing = find();
+      if (existing.isEmpty() && !mayCreate) {
+        throw new KurveException(
+            ErrorCode.NOT_FOUND,
+            "standby volume " + standbyName + " does not exist",
+            "repeat the command without --small");
+      }
       // Before the fence, so that a mistaken command does not end a running one.
       existing.map(VolumeAdmin.VolumeUse::volume).ifPresent(volume -> prepare(volume, backup));
       try (StandbyVolume volume =

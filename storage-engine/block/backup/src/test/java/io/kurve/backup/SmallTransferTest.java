@@ -32,6 +32,10 @@ final class SmallTransferTest {
   }
 
   private void apply(String snapshot, Progress progress) {
+    var _ = restorer(snapshot, progress).run();
+  }
+
+  private StandbyRestorer restorer(String snapshot, Progress progress) {
     StandbyRestorer.Request request =
         new StandbyRestorer.Request(
             Rig.named(snapshot),
@@ -40,10 +44,8 @@ final class SmallTransferTest {
             rig.key,
             EncryptedVolumes.Choice.NONE,
             Optional.empty());
-    var _ =
-        new StandbyRestorer(
-                SmallTransfer.limit(rig.repository(rig.bucket)), site, List.of(), request, progress)
-            .run();
+    return new StandbyRestorer(
+        SmallTransfer.limit(rig.repository(rig.bucket)), site, List.of(), request, progress);
   }
 
   /** A limit for which any change is too large. */
@@ -99,6 +101,20 @@ final class SmallTransferTest {
     create(view, "a", rig.progress);
 
     assertThat(most.get() * SmallTransfer.MAX_AT_ONCE).isBetween(1, Workers.MAX_PACKS);
+  }
+
+  @Test
+  void anUpdateCreatesNoVolumeThatIsMissing() {
+    rig.backUp("a", 0);
+    Rig.assertFails(
+        ErrorCode.NOT_FOUND, "--small", () -> restorer("a", rig.progress).updateExisting());
+    assertThat(site.volumeNames()).isEmpty();
+
+    apply("a", rig.progress);
+    rig.backUp("b", MIB);
+    var _ = restorer("b", rig.progress).updateExisting();
+    assertThat(site.active(RestoreVolumeNames.standby("new")).orElseThrow().blocks)
+        .isEqualTo(rig.cluster.content("b"));
   }
 
   @Test

@@ -79,13 +79,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
               selection, name, target, key.read(), choice, Optional.ofNullable(keep));
       BackupRestorer.Restored restored =
           standby
-              ? new StandbyRestorer(
+              ? small.run(
+                  new StandbyRestorer(
                       small.limit(store.repository()),
                       connection.cluster(),
                       Stages.await(session.servers(options.cluster).pools().listPools()),
                       request,
-                      small.limit(progress))
-                  .run()
+                      small.limit(progress)))
               : new BackupRestorer(store.repository(), connection.cluster())
                   .restore(selection, name, target, request.key(), choice, progress);
       RestoreView view =

@@ -1,8 +1,10 @@
 package io.kurve.cli.command;
 
+import io.kurve.backup.BackupRestorer;
 import io.kurve.backup.Progress;
 import io.kurve.backup.Repository;
 import io.kurve.backup.SmallTransfer;
+import io.kurve.backup.StandbyRestorer;
 import picocli.CommandLine.Option;
 
 /** The option of a transfer that is one of several in {@link BackupBatchCommand}. */
@@ -15,6 +17,10 @@ final class SmallOption {
 
   Repository limit(Repository repository) {
     return isSmall ? SmallTransfer.limit(repository) : repository;
+  }
+
+  BackupRestorer.Restored run(StandbyRestorer restorer) {
+    return isSmall ? restorer.updateExisting() : restorer.run();
   }
 
   Progress limit(Progress progress) {
