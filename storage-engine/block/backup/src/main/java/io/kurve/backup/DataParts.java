@@ -119,27 +119,30 @@ final class DataParts implements Backups.Parts {
   }
 
   /** Deletes the data that commands have stored before this time without adding the metadata. */
-  void deleteOrphans(Instant limit) {
+  void deleteOrphans(String name, Instant limit) {
+    List<Backup> backups = live(name).toList();
+    if (mayHideFolders && backups.isEmpty()) {
+      return; // rule R13
+    }
+    // A backup without a readable record may need any of the data.
+    if (backups.stream().allMatch(backup -> backup.description().isPresent())) {
+      data
+          .describe(
+              finished(name)
+                  .filter(entry -> backups.stream().noneMatch(backup -> isPart(entry, backup)))
+                  .toList())
+          .stream()
+          .filter(one ->
+              one.backup().totals().filter(known -> known.finished().isBefore(limit)).isPresent())
+          .forEach(orphan -> data.markDeleted(orphan.entry()));
+    }
+  }
+
+  /** The names of the file systems that have data. */
+  Set<String> fileSystems() {
     Set<String> names = new TreeSet<>();
     data.forEachBatch(entries -> entries.forEach(entry -> names.add(entry.name().volume())));
-    for (String name : names) {
-      List<Backup> backups = live(name).toList();
-      if (mayHideFolders && backups.isEmpty()) {
-        continue; // rule R13
-      }
-      // A backup without a readable record may need any of the data.
-      if (backups.stream().allMatch(backup -> backup.description().isPresent())) {
-        data
-            .describe(
-                finished(name)
-                    .filter(entry -> backups.stream().noneMatch(backup -> isPart(entry, backup)))
-                    .toList())
-            .stream()
-            .filter(one ->
-                one.backup().totals().filter(known -> known.finished().isBefore(limit)).isPresent())
-            .forEach(orphan -> data.markDeleted(orphan.entry()));
-      }
-    }
+    return names;
   }
 
   private Stream<Backup> live(String fileSystem) {

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.security.MasterKeyName;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -285,8 +286,15 @@ public final class FileSystemBackups implements StoredBackups {
   }
 
   private List<String> collectData(Duration abandonAfter) {
-    parts.deleteOrphans(data.now().minus(abandonAfter));
-    return new Backups(data).collectGarbage(abandonAfter);
+    CollectionSteps steps = new CollectionSteps();
+    Instant limit = data.now().minus(abandonAfter);
+    for (String name : parts.fileSystems()) {
+      steps.run(() -> {
+        parts.deleteOrphans(name, limit);
+        return List.of();
+      });
+    }
+    return steps.run(() -> new Backups(data).collectGarbage(abandonAfter)).finish();
   }
 
   private static Backups.Deletion shown(Backups.Deletion deletion) {

@@ -392,6 +392,30 @@ final class FileSystemBackupsTest {
   }
 
   @Test
+  void anOrphanThatCannotBeDeletedKeepsNoOtherDataFromBeingCollected() {
+    Repository data = rig.repository(rig.bucket).at("kurve-backups/file-systems/data/");
+    rig.snapshot("a", 0);
+    var _ =
+        new BackupCreator(data, rig.cluster, rig.packing)
+            .create(
+                new BackupCreator.Request(Rig.named("a").name(), Map.of(), rig.key, true),
+                rig.progress);
+    Catalog catalog = new Catalog(data);
+    catalog.entries("db").forEach(catalog::markDeleted);
+    snapshot("a", 5000);
+    FaultyBucket dying = rig.view().at("PUT .*/metadata/.*manifest", FaultyBucket::kill);
+    assertThat(Rig.isKilled(() -> create(dying, "a"))).isTrue();
+    rig.now = rig.now.plus(Rig.WEEK).plusSeconds(1);
+    assertThat(rig.keys(".*/db/.*")).isNotEmpty();
+    FaultyBucket view =
+        rig.view().failing("PUT (?!.*/db/).*/file-systems/data/.*", ErrorCode.REFUSED);
+
+    Rig.assertFails(ErrorCode.REFUSED, "403", () -> backups(view).collectGarbage(Rig.WEEK));
+
+    assertThat(rig.keys(".*/db/.*")).isEmpty();
+  }
+
+  @Test
   void aResumedBackupTakesNoPacksThatWereLaidOutForAnotherParent() {
     snapshot("a", 4096, 4096);
     Set<Slices.Slice> later = Set.copyOf(source.slices);
