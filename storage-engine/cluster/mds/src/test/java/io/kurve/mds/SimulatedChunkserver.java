@@ -201,11 +201,11 @@ final class SimulatedChunkserver {
 
   /** Ignores the reply to an earlier start. */
   private <T> void onReply(Pod current, CompletionStage<T> call, Consumer<T> action) {
-    long asker = generation;
+    long caller = generation;
     var _ =
         call.thenAcceptAsync(
                 reply -> {
-                  if (pod != null && generation == asker) {
+                  if (pod != null && generation == caller) {
                     action.accept(reply);
                   }
                 },
