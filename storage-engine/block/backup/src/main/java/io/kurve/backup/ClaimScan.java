@@ -86,9 +86,11 @@ final class ClaimScan {
         });
   }
 
-  /** Lists the catalogs again, for backups that the first pass has not covered. */
+  /** Lists the catalogs again, for backups that the first pass has not covered or not seen. */
   void widen(Predicate<BackupPlace> isAdded) {
-    readBothKinds(Optional.empty(), (_, entry) -> isAdded.test(BackupPlace.of(entry)));
+    readBothKinds(
+        Optional.empty(),
+        (volume, entry) -> isAdded.test(BackupPlace.of(entry)) || isNew(volume, entry));
   }
 
   /**

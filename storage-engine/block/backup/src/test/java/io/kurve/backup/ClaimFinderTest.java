@@ -224,6 +224,15 @@ final class ClaimFinderTest {
         .search(new Extent.Changes(cursor), Optional.empty());
   }
 
+  @Test
+  void aWidenedSearchReadsTheBackupsThatHaveAppearedSinceItsFirstPass() {
+    uploadLate(followALaggingGroup(), 2, "a");
+
+    ClaimFinder.Result result = searchDuring(() -> backUp("b", "shop", "b"));
+
+    assertThat(chosen(result)).containsExactly("shop/a a@s1", "shop/b b@s4");
+  }
+
   /** Puts the volumes "a" and "z" into different pages of the catalog's listing. */
   private void fillTwoPages() {
     for (int i = 0; i < Repository.PAGE_KEYS; i++) {
