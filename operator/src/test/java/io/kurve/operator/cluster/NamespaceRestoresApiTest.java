@@ -7,14 +7,9 @@ import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
-import io.fabric8.kubernetes.api.model.batch.v1.JobStatus;
 import io.fabric8.kubernetes.client.dsl.Resource;
-import io.kurve.core.metadata.BatchTask;
 import io.kurve.core.metadata.ClaimHolds;
-import io.kurve.core.metadata.StandbyPoint;
-import io.kurve.core.metadata.Volume;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
@@ -22,11 +17,9 @@ import io.kurve.operator.backup.Restores;
 import io.kurve.operator.reconcile.Secrets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,49 +29,9 @@ import org.junit.jupiter.api.Test;
 
 /** Restores of whole namespaces, and standbys. */
 @Tag("long")
-class NamespaceRestoresApiTest extends RestoreFixture {
-  private String searchLog = "";
-  private String batchLog = "";
-
-  private static Instant time(int run) {
-    return Instant.parse("2020-01-01T00:00:00.250Z").plusSeconds(run);
-  }
-
-  /** Ends the search with a group of the claims "data" and "wal". */
-  private void findGroup(int run) {
-    find("", member("data", run, 2), member("wal", run, 2));
-  }
-
-  /** The claim "files" is shared. */
-  private String member(String claim, int run, int groupSize) {
-    boolean isShared = claim.equals("files");
-    return "{'namespace':'%s','name':'%s','state':'restorable','shared_file_system':%b,'backup':{'id':'%2$s%4$d','name':'%2$s@%4$d','state':'complete','taken':'%5$s','size_bytes':2147483648,'file_system':'ext4','labels':{'kurve.io/group-size':'%6$d','kurve.io/storage-class':'%7$s'}}}"
-        .formatted(
-            tenant,
-            claim,
-            isShared,
-            run,
-            time(run),
-            groupSize,
-            world.name + (isShared ? "-shared" : ""));
-  }
-
+class NamespaceRestoresApiTest extends NamespaceRestoreFixture {
   private String skipped(String claim) {
     return "{'namespace':'%s','name':'%s','state':'skipped'}".formatted(tenant, claim);
-  }
-
-  /** Ends every search that runs. */
-  private void find(String missing, String... claims) {
-    searchLog =
-        "{'claims':[%s],'warnings':[],'missing':[%s]}\n"
-            .formatted(String.join(",", claims), missing)
-            .replace('\'', '"');
-    world.podLog = searchLog + batchLog;
-    jobs().stream()
-        .filter(
-            job -> arguments(job).contains("claims") && job.getStatus().getConditions().isEmpty())
-        .forEach(job -> succeed(job, ""));
-    passes();
   }
 
   private Condition condition(String type) {
@@ -150,73 +103,6 @@ class NamespaceRestoresApiTest extends RestoreFixture {
   private void deleteJob(String verb) {
     world.admin.resource(job(verb)).withPropagationPolicy(DeletionPropagation.BACKGROUND).delete();
     passes();
-  }
-
-  private void passes() {
-    for (int pass = 0; pass < 3; pass++) {
-      world.backupPass();
-    }
-  }
-
-  private Optional<BatchTask> taskOf(Job job, String backup) {
-    return tasks(job).stream()
-        .filter(task -> task.commands().getFirst().contains(backup))
-        .findFirst();
-  }
-
-  /** The backup's own Job, or else its batch. */
-  private Job copyOf(String backup) {
-    return jobs().stream()
-        .filter(job -> arguments(job).contains(backup))
-        .findFirst()
-        .or(() -> batches().stream().filter(job -> taskOf(job, backup).isPresent()).findFirst())
-        .orElseThrow();
-  }
-
-  private List<Job> batches() {
-    return jobs().stream().filter(job -> !tasks(job).isEmpty()).toList();
-  }
-
-  /** Leaves the batch of the second group running. */
-  private Job followUntilABatchRuns() {
-    create(world.name, "source: {namespaces: ['*']}, standby: {}");
-    findGroup(1);
-    apply("data", 1);
-    apply("wal", 1);
-    findGroup(2);
-    assertThat(batches()).hasSize(1);
-    return batches().getFirst();
-  }
-
-  private Instant appliedTime() {
-    return Instant.parse(restore(world.name).getStatus().taken());
-  }
-
-  private void apply(String claim, int run) {
-    Job job = copyOf(claim + "@" + run);
-    Optional<BatchTask> task = taskOf(job, claim + "@" + run);
-    List<String> command = task.map(one -> one.commands().getFirst()).orElse(arguments(job));
-    String volume = "standby-" + command.get(3) + "-0123";
-    if (!world.engine.volumes.containsKey(volume)) {
-      addVolume(volume);
-    }
-    world.engine.snapshot(
-        Objects.requireNonNull(world.engine.volumes.get(volume)).volume().id(),
-        StandbyPoint.name(time(run), "0".repeat(6), StandbyPoint.UNKNOWN_CREATION, "0".repeat(32)));
-    batchLog += task.map(this::success).orElse("");
-    world.podLog = searchLog + batchLog;
-    if (tasks(job).stream().allMatch(one -> batchLog.contains(one.id()))) {
-      succeed(job, "");
-    } else {
-      runPod(job, "phase: Running");
-    }
-    passes();
-  }
-
-  private String readyMessage(Phase expected) {
-    KurveRestore.Status status = restore(world.name).getStatus();
-    assertThat(status.phase()).as(status.toString()).isEqualTo(expected);
-    return status.conditions().getLast().message();
   }
 
   private boolean hasVolume() {
@@ -297,100 +183,6 @@ class NamespaceRestoresApiTest extends RestoreFixture {
     assertThat(hasVolume()).isTrue();
     assertThatThrownBy(() -> patch(restore(world.name), "{'spec':{'promote':null}}"))
         .hasMessageContaining("can't be changed");
-  }
-
-  @Test
-  void ruleS10OneJobInOneSlotAppliesAGroupAndTheFirstJobsStay() {
-    world.dying = true;
-    Job batch = followUntilABatchRuns();
-    assertThat(tasks(batch))
-        .hasSize(2)
-        .allSatisfy(
-            task -> assertThat(task.commands().getFirst()).contains("--standby", "--small"));
-    assertThat(batch.getMetadata().getLabels()).containsKey("kurve.io/standby-update");
-
-    apply("data", 2);
-    apply("wal", 2);
-    world.podLog = searchLog;
-    passes();
-
-    assertThat(appliedTime()).isEqualTo(time(2));
-    assertThat(readyMessage(Phase.Standby)).contains("2 of 2 claims are ready");
-    assertThat(jobs())
-        .filteredOn(job -> !arguments(job).contains("claims"))
-        .map(job -> arguments(job).get(2))
-        .containsExactlyInAnyOrder("data@1", "wal@1");
-  }
-
-  @Test
-  void aClaimWithoutItsLineGetsAJobOfItsOwnOnlyOnceTheBatchIsDead() {
-    Job batch = followUntilABatchRuns();
-    apply("data", 2);
-    assertThat(tasks(copyOf("wal@2"))).as("while the batch runs").isNotEmpty();
-
-    fail(batch, "");
-    passes();
-    assertThat(batches()).isEmpty();
-    assertThat(appliedTime()).isEqualTo(time(1));
-    assertThat(jobs()).noneMatch(job -> arguments(job).contains("data@2"));
-    assertThat(arguments(copyOf("wal@2"))).doesNotContain("--small");
-    apply("wal", 2);
-    assertThat(appliedTime()).isEqualTo(time(2));
-
-    findGroup(3);
-    assertThat(batches()).map(job -> tasks(job).size()).containsExactly(2);
-  }
-
-  @Test
-  void aSuspendedBatchOnADeadNodeHoldsUpItsClaimsOnlyForAMinute() {
-    runPod(followUntilABatchRuns(), "phase: Running");
-    patch(batches().getFirst(), "{'spec':{'suspend':true}}");
-    Job batch = batches().getFirst();
-    batch.setStatus(
-        parse(
-            "conditions: [{type: Suspended, status: 'True', lastTransitionTime: '%s'}]"
-                .formatted(Instant.now().truncatedTo(ChronoUnit.SECONDS)),
-            JobStatus.class));
-    world.admin.resource(batch).updateStatus();
-    passes();
-    assertThat(batches()).as("while a live node would end the pod").hasSize(1);
-
-    world.later = world.later.plusMinutes(2);
-    passes();
-
-    assertThat(batches()).isEmpty();
-    assertThat(arguments(copyOf("wal@2"))).doesNotContain("--small");
-  }
-
-  @Test
-  void aDeletedStandbyLosesItsVolumesOnlyOnceItsBatchHasStopped() {
-    Pod pod = runPod(followUntilABatchRuns(), "phase: Running");
-    world.admin.resources(KurveRestore.class).inNamespace(world.name).delete();
-    passes();
-    assertThat(batches()).singleElement().matches(job -> job.getSpec().getSuspend());
-    assertThat(copyOf("data@1")).as("the record of the volume").isNotNull();
-    assertThat(world.engine.volumes.values())
-        .hasSize(2)
-        .allMatch(one -> one.volume().state() == Volume.State.ACTIVE);
-
-    world.admin.resource(pod).withGracePeriod(0).delete();
-    passes();
-    assertThat(jobs()).allMatch(job -> arguments(job).contains("claims"));
-  }
-
-  @Test
-  void anOlderImageAppliesEachBackupInAJobOfItsOwn() {
-    useOlderImage();
-    create(world.name, "source: {namespaces: ['*']}, standby: {}");
-    for (int run = 1; run <= 2; run++) {
-      findGroup(run);
-      assertThat(batches()).isEmpty();
-      apply("data", run);
-      apply("wal", run);
-    }
-
-    assertThat(appliedTime()).isEqualTo(time(2));
-    assertThat(copyOf("wal@2").getMetadata().getLabels()).containsKey("kurve.io/standby-update");
   }
 
   private void createForeignClaim() {

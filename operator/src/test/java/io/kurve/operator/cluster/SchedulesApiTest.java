@@ -2,21 +2,14 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.fabric8.kubernetes.api.model.EnvVar;
-import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
-import io.fabric8.kubernetes.api.model.batch.v1.JobStatus;
 import io.kurve.core.id.VolumeId;
-import io.kurve.core.metadata.BatchTask;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.VolumeSync;
-import io.kurve.operator.api.Condition;
-import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
 import io.kurve.operator.api.KurveVolume;
@@ -25,9 +18,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,17 +26,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs of a KurveSchedule: snapshots, backup Jobs, retention and the status. */
-class SchedulesApiTest extends BackupFixture {
-  private static final String BACKUPS =
-      "backups: {objectStore: main, encryptionKeySecret: key, keep: 3}, keepSnapshots: 1";
+class SchedulesApiTest extends ScheduleFixture {
   private static final List<String> SNAPSHOT_KINDS =
       List.of("VolumeSnapshot", "VolumeSnapshotContent");
 
@@ -425,163 +411,6 @@ class SchedulesApiTest extends BackupFixture {
 
   @Test
   @Tag("long")
-  void anOlderImageRunsEachCommandInAContainerOfItsOwn() {
-    useOlderImage();
-    claim("data", handle("7"), "yes");
-    schedule(BACKUPS);
-    run();
-    assertThat(podOf(backupJob()).getInitContainers().getFirst().getEnv())
-        .contains(new EnvVar("KURVE_WARNINGS_FILE", "/dev/termination-log", null));
-
-    end(
-        backupJob(),
-        true,
-        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0, message: versioned}}}]");
-    world.backupPass();
-
-    assertThat(events("data")).contains("BackedUp", "BackupWarning");
-    assertThat(world.admin.v1().events().inAnyNamespace().list().getItems())
-        .filteredOn(event -> "KurveSchedule".equals(event.getInvolvedObject().getKind()))
-        .map(Event::getMessage)
-        .contains("claim " + tenant + "/data: versioned");
-
-    run();
-    assertThat(steps().getFirst()).startsWith("backup", "create").doesNotContain("--small");
-    assertThat(arguments(backupJob())).startsWith("backup", "prune").endsWith("--keep=3");
-    end(
-        backupJob(),
-        false,
-        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0}}}], containerStatuses: "
-            + ended(1, "kurve: no right to delete"));
-    world.backupPass();
-    assertThat(base()).isEqualTo(entry("data").lastSnapshot());
-    assertThat(readiness().message()).contains("old backups were not deleted: no right to delete");
-  }
-
-  @Test
-  @Tag("long")
-  void oneJobBacksUpTenClaimsAlthoughTheOperatorDiesAtEveryWrite() {
-    List<String> names = backUpOnce(10);
-    world.dying = true;
-    run();
-
-    assertThat(backupJobs()).hasSize(1);
-    Job batch = backupJobs().getFirst();
-    assertThat(tasks(batch))
-        .hasSize(10)
-        .allSatisfy(task -> assertThat(task.commands().getFirst()).contains("--small", KEY_FILE));
-    assertThat(batch.getSpec().getBackoffLimit()).isZero();
-    assertThat(batch.getSpec().getPodFailurePolicy()).isNull();
-    world.podLog = tasks(batch).stream().map(this::success).collect(Collectors.joining());
-    succeed(batch, "");
-    world.backupPass();
-
-    assertThat(names).allMatch(this::isBackedUp);
-    assertThat(backupJobs()).isEmpty();
-  }
-
-  @Test
-  @Tag("long")
-  void aClaimThatFailsOrStallsInABatchCostsNoOtherClaimItsBackup() {
-    backUpOnce(3);
-    run();
-    Job stalled = backupJobs().getFirst();
-    runPod(stalled, "phase: Running");
-    world.podLog = success(task("c0"), "versioned") + line(task("c1"), 0, "too large");
-    world.backupPass();
-    assertThat(isBackedUp("c0")).isTrue();
-    assertThat(events("c0")).contains("BackupWarning");
-    assertThat(backupJob().getMetadata().getAnnotations()).containsValue(tenant + "/c1");
-    assertThat(commands("c1").getFirst()).doesNotContain("--small");
-    finishBackup("c1");
-
-    run();
-    assertThat(backupJobs()).map(job -> tasks(job).size()).containsExactlyInAnyOrder(3, 2);
-
-    fail(stalled, "");
-    world.backupPass();
-    assertThat(backupJob().getMetadata().getAnnotations()).containsValue(tenant + "/c2");
-    assertThat(backupJobs()).map(Owned::name).doesNotContain(Owned.name(stalled));
-  }
-
-  @Test
-  @Tag("long")
-  void aClaimThatIsDeletedDuringItsBatchStillGetsItsLastBackup() {
-    backUpOnce(1);
-    run();
-    List<List<String>> tried = commands("c0");
-    var claim = world.admin.persistentVolumeClaims().inNamespace(tenant).withName("c0");
-    patch(claim.get(), "{'metadata':{'finalizers':null}}");
-    claim.delete();
-
-    print(jobOf("c0"), line(task("c0"), 0, "too large"));
-    world.backupPass();
-
-    assertThat(isBatch(backupJob())).isFalse();
-    assertThat(tasks(backupJob()).getFirst().commands())
-        .containsExactly(
-            tried.getFirst().stream().filter(word -> !word.equals("--small")).toList(),
-            tried.getLast());
-  }
-
-  @Test
-  @Tag("long")
-  void aBatchWhoseLogIsLostIsRepeatedByFourJobsAtATime() {
-    List<String> names = backUpOnce(5);
-    run();
-    succeed(backupJobs().getFirst(), "");
-    world.backupPass();
-    assertThat(backupJobs()).as("while the log may yet be read").hasSize(1);
-
-    world.later = Duration.ofMinutes(1);
-    world.backupPass();
-    assertThat(names).noneMatch(this::isBackedUp);
-    assertThat(backupJobs()).filteredOn(job -> !isBatch(job)).hasSize(4);
-
-    names.forEach(this::finishBackup);
-    assertThat(names).allMatch(this::isBackedUp);
-    assertThat(backupJobs()).isEmpty();
-  }
-
-  @Test
-  @Tag("long")
-  void aBatchOnADeadNodeIsGivenUpAlthoughItsJobNeverEnds() {
-    List<String> names = backUpOnce(2);
-    run();
-    Job batch = backupJobs().getFirst();
-    runPod(batch, "phase: Running");
-    batch.setStatus(
-        parse(
-            "startTime: '%1$s', conditions: [{type: FailureTarget, status: 'True', lastTransitionTime: '%1$s'}]"
-                .formatted(Instant.now().truncatedTo(ChronoUnit.SECONDS)),
-            JobStatus.class));
-    world.admin.resource(batch).updateStatus();
-    world.backupPass();
-    assertThat(backupJobs()).as("while a live node would end the pod").hasSize(1);
-
-    world.later = Duration.ofMinutes(2);
-    world.backupPass();
-    assertThat(backupJobs()).hasSize(2).noneMatch(SchedulesApiTest::isBatch);
-    names.forEach(this::finishBackup);
-    assertThat(names).allMatch(this::isBackedUp);
-  }
-
-  @Test
-  @Tag("long")
-  void aBatchWaitsForTheSnapshotsOfItsRun() {
-    backUpOnce(2);
-    world.engine.slowSyncs = Set.of(new VolumeId(11));
-    run();
-    assertThat(backupJobs()).isEmpty();
-
-    world.engine.slowSyncs = Set.of();
-    world.backupPass();
-    world.backupPass();
-    assertThat(backupJobs()).map(job -> tasks(job).size()).containsExactly(2);
-  }
-
-  @Test
-  @Tag("long")
   void aBackupThatFailsItsVerificationDoesNotCountAndIsFollowedByAFullOne() {
     claim("data", handle("7"), "yes");
     schedule(
@@ -882,129 +711,12 @@ class SchedulesApiTest extends BackupFixture {
         .getItems();
   }
 
-  private PersistentVolumeClaim claim(String name) {
-    return world.admin.persistentVolumeClaims().inNamespace(tenant).withName(name).require();
-  }
-
-  private void claim(String name, String handle, String label) {
-    claim(tenant, name, handle, label);
-  }
-
-  private void claim(String namespace, String name, String handle, String label) {
-    String volume = namespace + "-" + name;
-    world.create(claimText(namespace, name, volume, label));
-    String uid =
-        world
-            .admin
-            .persistentVolumeClaims()
-            .inNamespace(namespace)
-            .withName(name)
-            .require()
-            .getMetadata()
-            .getUid();
-    world.create(
-        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %s, name: %s, uid: %s}, csi: {driver: csi.kurve.io, volumeHandle: '%s'}}}"
-            .formatted(volume, namespace, name, uid, handle));
-  }
-
   private void claimOfPod(String name, String handle, boolean isController) {
     claim(name, handle, "yes");
     patch(
         claim(name),
         "{'metadata':{'ownerReferences':[{'apiVersion':'v1','kind':'Pod','name':'web','uid':'1','controller':%s}]}}"
             .formatted(isController));
-  }
-
-  private String claimText(String namespace, String name, String volume, String label) {
-    return "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: %s, labels: {backup: '%s'}}, spec: {volumeName: %s, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
-        .formatted(name, namespace, label, volume);
-  }
-
-  private void schedule(String more) {
-    world.create(
-        "{apiVersion: kurve.io/v1alpha1, kind: KurveSchedule, metadata: {name: %1$s}, spec: {cluster: %1$s, schedule: '0 2 * * *', namespaces: [%2$s], claimSelector: {backup: 'yes'}, %3$s}}"
-            .formatted(world.name, tenant, more));
-    world.backupPass();
-  }
-
-  private KurveSchedule schedule() {
-    return world.admin.resources(KurveSchedule.class).withName(world.name).require();
-  }
-
-  private CronJob timer() {
-    return world.owned().all(CronJob.class).getFirst();
-  }
-
-  /**
-   * Creates a Job as the CronJob would. Runs are told apart by the second, so it may take several.
-   */
-  private Job run() {
-    String lastRun = schedule().getStatus().lastRun();
-    CronJob timer = timer();
-    Job job = new Job();
-    job.setMetadata(timer.getSpec().getJobTemplate().getMetadata());
-    job.getMetadata().setGenerateName("run-");
-    job.getMetadata().setNamespace(world.name);
-    job.setSpec(timer.getSpec().getJobTemplate().getSpec());
-    Job created = world.admin.resource(job).create();
-    while (created.getMetadata().getCreationTimestamp().equals(lastRun)) {
-      world.admin.resource(created).delete();
-      created = world.admin.resource(job).create();
-    }
-    world.backupPass();
-    world.backupPass();
-    return created;
-  }
-
-  private Job backupJob() {
-    List<Job> found = jobs().stream().filter(job -> Owned.name(job).startsWith("backup-")).toList();
-    assertThat(found).hasSize(1);
-    return found.getFirst();
-  }
-
-  private List<Job> backupJobs() {
-    return jobs().stream().filter(job -> Owned.name(job).startsWith("backup")).toList();
-  }
-
-  private static boolean isBatch(Job job) {
-    return arguments(job).contains("--small");
-  }
-
-  private Stream<BatchTask> tasksOf(Job job, String claim) {
-    return tasks(job).stream()
-        .filter(task -> task.commands().getFirst().contains("--label=kurve.io/claim=" + claim));
-  }
-
-  /** The claim's own Job, or else its batch. */
-  private Job jobOf(String claim) {
-    return backupJobs().stream()
-        .filter(job -> tasksOf(job, claim).findAny().isPresent())
-        .min(Comparator.comparing(SchedulesApiTest::isBatch))
-        .orElseThrow();
-  }
-
-  private BatchTask task(String claim) {
-    return tasksOf(jobOf(claim), claim).findFirst().orElseThrow();
-  }
-
-  private List<List<String>> commands(String claim) {
-    return task(claim).commands();
-  }
-
-  private void print(Job batch, String line) {
-    world.podLog += line;
-    runPod(batch, "phase: Running");
-  }
-
-  private void finishBackup(String claim) {
-    Job job = jobOf(claim);
-    if (isBatch(job)) {
-      print(job, success(task(claim)));
-    } else {
-      succeed(job, success(task(claim)));
-    }
-    world.backupPass();
-    world.backupPass();
   }
 
   /** The backup fails in its batch, if it has one, and then in its own Job. */
@@ -1016,41 +728,6 @@ class SchedulesApiTest extends BackupFixture {
     fail(jobOf(claim), line(task(claim), 0, error));
   }
 
-  /** Returns the names of the new claims. */
-  private List<String> backUpOnce(int claims) {
-    List<String> names = IntStream.range(0, claims).mapToObj(number -> "c" + number).toList();
-    names.forEach(name -> claim(name, handle(String.valueOf(10 + names.indexOf(name))), "yes"));
-    schedule(BACKUPS);
-    run();
-    assertThat(backupJobs()).hasSize(Math.min(4, claims)).noneMatch(SchedulesApiTest::isBatch);
-    names.forEach(this::finishBackup);
-    return names;
-  }
-
-  private boolean isBackedUp(String claim) {
-    return entry(claim).state() == ClaimState.Succeeded;
-  }
-
-  /** The commands that an older image's Job runs before it prunes. */
-  private List<List<String>> steps() {
-    return podOf(backupJob()).getInitContainers().stream().map(step -> step.getArgs()).toList();
-  }
-
-  private ClaimStatus entry(String claim) {
-    return schedule().getStatus().claims().stream()
-        .filter(one -> one.name().equals(claim))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private String base() {
-    return Objects.requireNonNull(entry("data").lastSuccess()).snapshot();
-  }
-
-  private Condition readiness() {
-    return schedule().getStatus().conditions().getFirst();
-  }
-
   private String readinessWith(String spec) {
     patch(schedule(), "{'spec':" + spec + "}");
     world.backupPass();
@@ -1059,19 +736,5 @@ class SchedulesApiTest extends BackupFixture {
 
   private List<String> snapshots() {
     return world.engine.snapshots.stream().map(Snapshot::fullName).toList();
-  }
-
-  private List<String> events(String claim) {
-    return world
-        .admin
-        .v1()
-        .events()
-        .inNamespace(tenant)
-        .withField("involvedObject.name", claim)
-        .list()
-        .getItems()
-        .stream()
-        .map(Event::getReason)
-        .toList();
   }
 }
