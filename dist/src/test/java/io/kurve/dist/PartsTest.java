@@ -65,6 +65,7 @@ final class PartsTest {
                 IntStream.rangeClosed(1, found.size())
                     .mapToObj(one -> one + "/" + found.size())
                     .toList();
+            case "kurve.test.jvm=" -> List.of(found.getFirst().substring(key.length()));
             // The first release has no keeper and no versions to report.
             case "kurve.release=", "KURVE_E2E_RELEASE=" ->
                 name.matches("MixedVersionsIT|ReleaseHandOverIT")
