@@ -76,8 +76,8 @@ public final class CachedMounts implements Mounts {
   private final Tracer tracer;
   private final DiskCache cache;
   private final HostHealth health;
-  private final LeaseBudget leaseBudget =
-      LeaseWatch.budgetForHeap(Runtime.getRuntime().maxMemory());
+  private final long heapBytes;
+  private final LeaseBudget leaseBudget;
   private final AtomicLong uploadingBytes = new AtomicLong();
   private final Set<String> inUse = ConcurrentHashMap.newKeySet();
 
@@ -97,6 +97,7 @@ public final class CachedMounts implements Mounts {
     this(
         root,
         limits.bytes(),
+        Runtime.getRuntime().maxMemory(),
         () -> limits.onDisk(root.toFile().getUsableSpace(), root.toFile().getTotalSpace()),
         timers,
         clock,
@@ -107,6 +108,7 @@ public final class CachedMounts implements Mounts {
   CachedMounts(
       Path root,
       long limitBytes,
+      long heapBytes,
       Supplier<DiskSpace> disk,
       EventLoop timers,
       InstantSource clock,
@@ -117,7 +119,8 @@ public final class CachedMounts implements Mounts {
     this.timers = timers;
     this.clock = clock;
     this.metrics = new ClientMetrics(registry);
-    long heapBytes = Runtime.getRuntime().maxMemory();
+    this.heapBytes = heapBytes;
+    this.leaseBudget = LeaseWatch.budgetForHeap(heapBytes);
     ReadAheadMemory memory = new ReadAheadMemory(heapBytes, timers::nanoTime);
     FetchBudget fetches = new FetchBudget(heapBytes);
     try {
@@ -355,10 +358,8 @@ public final class CachedMounts implements Mounts {
       SliceStore slices) {
     MountSettings settings = ledger.state().settings();
     // A data volume is encrypted as a whole.
-    SliceStore store =
-        keys.isPresent() && settings.hasBucket()
-            ? new SealedSlices(slices, keys.get().slices())
-            : slices;
+    boolean encrypts = keys.isPresent() && settings.hasBucket();
+    SliceStore store = encrypts ? new SealedSlices(slices, keys.orElseThrow().slices()) : slices;
     Session session = new Session(sessionId, metadata, ledger, lifetime);
     return new MountContext(
         settings,
@@ -369,7 +370,7 @@ public final class CachedMounts implements Mounts {
         health.watch(settings.fileSystem(), store, lifetime),
         cache,
         new SliceFiles(folder, cache, keys),
-        new UploadMemory(uploadingBytes),
+        new UploadMemory(uploadingBytes, heapBytes, encrypts),
         metrics,
         tracer);
   }

@@ -44,7 +44,7 @@ final class ReadAhead {
     this.inodes = inodes;
     this.planner = planner;
     this.slices = slices;
-    this.budget = mount.cache().fetches().newShare();
+    this.budget = mount.cache().fetches().newShare(mount.settings().hasBucket());
   }
 
   void noteListing(List<DirectoryEntry> entries) {

@@ -38,13 +38,14 @@ import org.slf4j.LoggerFactory;
 public final class Uploads {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
-  /** Bounds memory, and keeps stored but uncommitted bytes below a data volume's slack (F20). */
-  private static final int MOUNT_WINDOW_BYTES = 32 << 20;
+  /** Keeps stored but uncommitted bytes below a data volume's slack (F20). */
+  private static final int VOLUME_WINDOW_BYTES = 32 << 20;
 
-  private static final int FILE_WINDOW_BYTES = MOUNT_WINDOW_BYTES / 2;
+  /** A bucket has no slack to protect, and may take 150 ms for each request. */
+  private static final int BUCKET_WINDOW_BYTES = 128 << 20;
 
-  /** At most 32 slices are under way, so commits never take all slots. */
-  private static final int LEAST_WEIGHT_BYTES = 1 << 20;
+  /** With this many slices under way, commits never take all slots. */
+  private static final int MAX_SLICES = 32;
 
   /** An append may also end at the end of a page by chance. Then no rest follows. */
   private static final Duration REST_TIMEOUT = Duration.ofSeconds(1);
@@ -55,6 +56,10 @@ public final class Uploads {
   private final Inodes inodes;
   private final Credit credit;
   private final Deliveries deliveries;
+
+  /** One file may use half of it. */
+  private final int maxWindowBytes;
+
   // Guarded by the ledger.
   private final Set<FileState> files = new LinkedHashSet<>();
   private final Set<FileState> waitingForWindow = new LinkedHashSet<>();
@@ -73,6 +78,7 @@ public final class Uploads {
     this.inodes = inodes;
     this.credit = credit;
     this.deliveries = new Deliveries(mount, inodes, ids, this);
+    this.maxWindowBytes = mount.settings().hasBucket() ? BUCKET_WINDOW_BYTES : VOLUME_WINDOW_BYTES;
   }
 
   public long pendingBytes() {
@@ -240,7 +246,7 @@ public final class Uploads {
       }
       if (slice.stage == PendingSlice.Stage.OPEN
           || slice.appending
-          || fileBytes > FILE_WINDOW_BYTES) {
+          || fileBytes > maxWindowBytes / 2) {
         return;
       }
       if (!fitsWindow(slice.logged.length())) {
@@ -332,8 +338,7 @@ public final class Uploads {
   }
 
   private boolean fitsWindow(int bytes) {
-    return windowBytes + Math.max(LEAST_WEIGHT_BYTES, bytes) <= MOUNT_WINDOW_BYTES
-        && mount.uploadMemory().hasSpaceFor(bytes);
+    return windowBytes + weight(bytes) <= maxWindowBytes && mount.uploadMemory().hasSpaceFor(bytes);
   }
 
   private void startWaiting() {
@@ -352,7 +357,11 @@ public final class Uploads {
     }
   }
 
-  private static int weight(PendingSlice slice) {
-    return Math.max(LEAST_WEIGHT_BYTES, slice.logged.length());
+  private int weight(PendingSlice slice) {
+    return weight(slice.logged.length());
+  }
+
+  private int weight(int bytes) {
+    return Math.max(maxWindowBytes / MAX_SLICES, bytes);
   }
 }

@@ -56,6 +56,9 @@ final class TestFileSystem implements AutoCloseable {
   /** How far the wall clocks of later mounts differ from the metaserver's. */
   Duration hostClockOffset = Duration.ZERO;
 
+  /** What the hosts of later mounts take for the size of their heap. */
+  long heapBytes = 1L << 30;
+
   final Namespace namespace;
 
   volatile FileMetadata metaserver;
@@ -94,9 +97,15 @@ final class TestFileSystem implements AutoCloseable {
     return this;
   }
 
+  TestFileSystem inBucket(boolean inBucket) {
+    if (inBucket) {
+      notes.put(MountSettings.BUCKET, "http://127.0.0.1/bucket");
+    }
+    return this;
+  }
+
   TestFileSystem encryptedInBucket() {
-    notes.put(MountSettings.BUCKET, "http://127.0.0.1/bucket");
-    return encrypted(true);
+    return inBucket(true).encrypted(true);
   }
 
   Map<String, String> notes() {

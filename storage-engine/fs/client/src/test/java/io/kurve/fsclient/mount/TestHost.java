@@ -103,6 +103,7 @@ final class TestHost {
     return new CachedMounts(
         cache,
         limitBytes,
+        fileSystem.heapBytes,
         () -> new DiskSpace(MARGIN_BYTES + spareBytes.get(), MARGIN_BYTES, 20),
         fileSystem.clock,
         InstantSource.offset(InstantSource.system(), fileSystem.hostClockOffset),

@@ -40,6 +40,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 final class WritingTest {
@@ -204,6 +206,7 @@ final class WritingTest {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       CompletableFuture<Boolean> held = new CompletableFuture<>();
       fs.slices.delay = _ -> held;
+      fs.heapBytes = 256 * MIB;
       Mounts host = fs.mount("a").mounts();
       List<Mount> mounts =
           Stream.of("x", "y", "z")
@@ -225,6 +228,36 @@ final class WritingTest {
         mounts.forEach(Mount::close);
       }
       assertThat(fs.slices.objects).hasSize(18);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, false, 1024, 4",
+    "true, false, 1024, 16",
+    "true, true, 1024, 16",
+    "true, false, 256, 16",
+    "true, true, 256, 8"
+  })
+  void aFilesUploadsUnderWayFitItsStoreAndTheHeap(
+      boolean inBucket, boolean encrypted, long heapMib, int uploads) {
+    try (TestFileSystem fs = new TestFileSystem(root).inBucket(inBucket).encrypted(encrypted)) {
+      CompletableFuture<Boolean> held = new CompletableFuture<>();
+      fs.slices.delay = _ -> held;
+      fs.heapBytes = heapMib * MIB;
+      TestHost host = fs.mount("a");
+      Open file = host.create("large");
+      try {
+        for (int block = 0; block <= uploads; block++) {
+          host.write(file, (long) block * BLOCK_BYTES, new byte[BLOCK_BYTES]);
+        }
+        await("the puts", () -> fs.slices.puts.get() >= uploads);
+        assertThat(fs.slices.puts).hasValue(uploads);
+      } finally {
+        held.complete(true);
+      }
+      host.close(file);
+      assertThat(fs.slices.objects).hasSize(uploads + 1);
     }
   }
 
