@@ -10,7 +10,7 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * The loop driver's ioctls ({@code linux/loop.h}). A device that is configured here has a share of
- * the kernel's dirty pages until it is cleared.
+ * the kernel's dirty pages, and a larger read-ahead, until it is cleared.
  *
  * <pre>
  * loop_config (304 bytes)          loop_info64 (232 bytes)
@@ -40,13 +40,18 @@ final class LoopControl {
 
   private final Posix posix;
   private final WriteBackShare share;
+  private final DeviceReadAhead readAhead;
 
   LoopControl(Posix posix) {
-    this(posix, new WriteBackShare(true));
+    this(posix, true);
   }
 
-  LoopControl(Posix posix, WriteBackShare share) {
-    this.share = share;
+  /**
+   * @param warns whether to log a warning if sysfs refuses a device's settings
+   */
+  LoopControl(Posix posix, boolean warns) {
+    this.share = new WriteBackShare(warns);
+    this.readAhead = new DeviceReadAhead(warns);
     this.posix = posix;
   }
 
@@ -69,7 +74,13 @@ final class LoopControl {
       config.set(JAVA_INT, INFO_IN_CONFIG + FLAGS_IN_INFO, LO_FLAGS_DIRECT_IO);
       long ignored = posix.ioctl(device, "configure " + name, LOOP_CONFIGURE, config);
       share.limit(name);
+      readAhead.set(name);
     }
+  }
+
+  /** For a device that another process has configured. Releases before 0.7.0 set no read-ahead. */
+  void inherit(String name) {
+    readAhead.raiseDefault(name);
   }
 
   Status status(int device, String name) throws PosixException {
@@ -97,6 +108,7 @@ final class LoopControl {
   /** Lets the backing file go: at once when nobody else has the device open, else at last close. */
   void clear(int device, String name) throws PosixException {
     share.lift(name); // afterwards it may be somebody else's
+    readAhead.restore(name);
     long ignored = posix.ioctl(device, "clear " + name, LOOP_CLR_FD, 0);
   }
 
@@ -108,6 +120,7 @@ final class LoopControl {
       info.set(JAVA_INT, FLAGS_IN_INFO, info.get(JAVA_INT, FLAGS_IN_INFO) & ~LO_FLAGS_AUTOCLEAR);
       long unused = posix.ioctl(device, "keep " + name, LOOP_SET_STATUS64, info);
       share.limit(name);
+      readAhead.raiseDefault(name);
     }
   }
 

@@ -36,7 +36,7 @@ public final class LoopDevices {
    */
   public LoopDevices(Posix posix, DescriptorOwner descriptors, boolean writesToChunkservers) {
     this.posix = posix;
-    this.control = new LoopControl(posix, new WriteBackShare(writesToChunkservers));
+    this.control = new LoopControl(posix, writesToChunkservers);
     this.descriptors = descriptors;
   }
 
@@ -90,6 +90,7 @@ public final class LoopDevices {
           device.path() + " is not bound to " + backingFile + " with direct I/O",
           "detach and attach again");
     }
+    control.inherit("/dev/loop" + number);
     return device;
   }
 

@@ -1,9 +1,6 @@
 package io.kurve.linux.loop;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +14,6 @@ import org.slf4j.event.Level;
  */
 final class WriteBackShare {
   private static final Logger LOG = LoggerFactory.getLogger(WriteBackShare.class);
-  private static final Path SYSFS = Path.of("/sys/block");
 
   /** At most that much of the room, in per cent. */
   private static final String OURS = "50";
@@ -55,7 +51,6 @@ final class WriteBackShare {
   }
 
   private static void set(String device, String what, String value) throws IOException {
-    Path file = SYSFS.resolve(Path.of(device).getFileName()).resolve("bdi").resolve(what);
-    Files.writeString(file, value, StandardOpenOption.WRITE);
+    new DeviceSetting(device, what).write(value);
   }
 }

@@ -157,6 +157,18 @@ class DetachTest {
   }
 
   @Test
+  void aDeviceReadsFurtherAheadUntilItIsDetached() throws Exception {
+    fixture.offer(new MemoryVolume("demo", 7, SIZE, 4096));
+    Path device = Path.of(fixture.attach("demo").device());
+    Path setting = Path.of("/sys/block", device.getFileName().toString(), "queue/read_ahead_kb");
+    assertThat(setting).content().isEqualTo("1024\n");
+
+    fixture.detach("demo");
+
+    assertThat(setting).content().isEqualTo("128\n");
+  }
+
+  @Test
   void refusedWhileAPartitionIsInUse() throws Exception {
     fixture.offer(new MemoryVolume("demo", 7, SIZE, 4096));
     AttachedDevice device = fixture.attach("demo");
