@@ -42,10 +42,20 @@ final class ChunkserverContainerTest {
     assertThat(launch("--store", folder.resolve("none").toString())).contains(" --host node-1");
   }
 
+  @Test
+  void theNodesMetaserverReadsFromTheDisk() throws Exception {
+    assertThat(launchRole("metaserver")).contains(" metaserver --host node-1");
+  }
+
   private String launch(String... arguments) throws IOException, InterruptedException {
+    return launchRole("chunkserver", arguments);
+  }
+
+  private String launchRole(String role, String... arguments)
+      throws IOException, InterruptedException {
     Path java = Files.writeString(folder.resolve("java"), "#!/bin/sh\necho \"$@\"\n");
     Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
-    ProcessBuilder builder = new ProcessBuilder("src/image/kurve", "chunkserver");
+    ProcessBuilder builder = new ProcessBuilder("src/image/kurve", role);
     builder.command().addAll(List.of(arguments));
     builder.environment().put("PATH", folder + ":" + System.getenv("PATH"));
     builder.environment().put("NODE_NAME", "node-1");

@@ -209,6 +209,9 @@ final class LeaderServices {
             () -> listener.deposed("the metadata store is recovered: a new term begins"));
     this.lostMajorities = new LostMajorities(context, detector, ports.commands(), fencing);
     SyncRounds syncs = new SyncRounds(context, leases);
+    BackingVolumes backing = new BackingVolumes(context, volumes, fencing);
+    this.assignments =
+        new Assignments(context, backing, purge, () -> isNewest() && recovery.waitsFor().isEmpty());
     Attachments attachments =
         new Attachments(
             context,
@@ -217,11 +220,11 @@ final class LeaderServices {
             leases,
             grants,
             behind,
-            new Attachments.Ground(spaces, detector::placement, detector::disksOn),
+            new Attachments.Ground(
+                spaces,
+                detector::placement,
+                holder -> detector.disksOn(assignments.machineOf(holder))),
             syncs);
-    BackingVolumes backing = new BackingVolumes(context, volumes, fencing);
-    this.assignments =
-        new Assignments(context, backing, purge, () -> isNewest() && recovery.waitsFor().isEmpty());
     HostReports hosts = new HostReports(ports.loop()::nanoTime);
     FileSystemViews fileSystems = new FileSystemViews(backing, bin, assignments, hosts);
     this.snapshots =

@@ -47,6 +47,7 @@ final class FakeMetaserver {
   Optional<String> bucketFailure = Optional.empty();
   Optional<BucketFault> bucketFault = Optional.empty();
   int newestFormat = SharedFileSystem.NEWEST_FORMAT;
+  Optional<String> host = Optional.empty();
   boolean confirmsPins = true;
   boolean flattens = true;
   Optional<ErrorCode> openingFailure = Optional.empty();
@@ -96,7 +97,7 @@ final class FakeMetaserver {
     var _ =
         registry()
             .metaserverHeartbeat(
-                new Heartbeat(new Metaserver(name, address), reports, stopping, newestFormat))
+                new Heartbeat(new Metaserver(name, address), reports, stopping, newestFormat, host))
             .thenAccept(reply -> {
               assignments = reply;
               open.keySet().retainAll(reply.stream().map(Assignment::id).toList());

@@ -14,6 +14,7 @@ import io.kurve.mds.topology.CopysetRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,20 @@ class HostDisksTest {
     cluster.killMdsAndRestart();
     cluster.run(Duration.ofSeconds(5));
 
+    assertThat(timeToTakeOver(opened)).isGreaterThanOrEqualTo(WAIT);
+  }
+
+  @Test
+  void aMetaserverGetsTheDisksOfTheHostThatItNames() {
+    FakeMetaserver metaserver = new FakeMetaserver(cluster, "m-1");
+    Opened opened = createAndOpen("m-1");
+    assertThat(map(opened, 0).localDisks()).isEmpty();
+
+    metaserver.host = Optional.of("server-2");
+    cluster.run(Duration.ofSeconds(1));
+
+    assertThat(map(opened, 0).localDisks()).containsExactly(disk(2));
+    assertThat(renew(opened, "m-1")).containsExactly(disk(2));
     assertThat(timeToTakeOver(opened)).isGreaterThanOrEqualTo(WAIT);
   }
 

@@ -3,6 +3,7 @@ package io.kurve.core.metadata;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -113,15 +114,26 @@ public interface MetaserverRegistry {
    * @param stopping the metaserver gets no new assignment, and each one without a report is handed
    *     over at once
    * @param newestFormat the metaserver gets no file system of a newer format (rule F21)
+   * @param host the volume host on the metaserver's machine, whose disks the metaserver reads from
    */
   record Heartbeat(
       SharedFileSystem.Metaserver metaserver,
       Map<AssignmentId, SharedFileSystem.Report> reports,
       boolean stopping,
-      int newestFormat) {
+      int newestFormat,
+      Optional<String> host) {
 
     public Heartbeat {
       reports = Map.copyOf(reports);
+    }
+
+    /** Without a host. Released clients link against this form. */
+    public Heartbeat(
+        SharedFileSystem.Metaserver metaserver,
+        Map<AssignmentId, SharedFileSystem.Report> reports,
+        boolean stopping,
+        int newestFormat) {
+      this(metaserver, reports, stopping, newestFormat, Optional.empty());
     }
 
     /** Of a metaserver that knows only the first format. */

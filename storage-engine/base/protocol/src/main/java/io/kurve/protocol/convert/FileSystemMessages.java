@@ -181,6 +181,7 @@ public final class FileSystemMessages {
             .setMetaserver(metaserver(heartbeat.metaserver()))
             .setStopping(heartbeat.stopping())
             .setNewestFormat(formatField(heartbeat.newestFormat()));
+    heartbeat.host().ifPresent(request::setHost);
     heartbeat
         .reports()
         .forEach((id, report) ->
@@ -200,7 +201,8 @@ public final class FileSystemMessages {
         metaserver(request.getMetaserver()),
         reports,
         request.getStopping(),
-        formatOf(request.getNewestFormat()));
+        formatOf(request.getNewestFormat()),
+        optional(!request.getHost().isEmpty(), request.getHost()));
   }
 
   public static AssignmentList assignments(List<Assignment> assignments) {

@@ -173,7 +173,8 @@ class FileSystemSnapshotCallsTest extends ControlFixture {
             new Metaserver("m-1", new HostAndPort("m", 7600)),
             Map.of(ASSIGNMENT, REPORT),
             false,
-            2);
+            2,
+            Optional.of("node-1"));
 
     assertCall(
         List.of(new Assignment(3, CLONE, List.of(order), 7)),

@@ -111,6 +111,14 @@ public final class Assignments {
     return !descent.cloned() || (descent.replaced().isEmpty() && awaited.contains(fileSystem.id()));
   }
 
+  /**
+   * The volume host on the machine of an attachment's holder. A metaserver holds its volumes under
+   * a name of its own, and any other holder is that volume host.
+   */
+  public String machineOf(String holder) {
+    return metaservers.heard(holder).flatMap(known -> known.last().host()).orElse(holder);
+  }
+
   Metaservers metaservers() {
     return metaservers;
   }

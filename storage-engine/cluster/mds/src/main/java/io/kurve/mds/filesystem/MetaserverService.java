@@ -36,6 +36,7 @@ public final class MetaserverService implements MetaserverRegistry {
   public CompletionStage<List<Assignment>> metaserverHeartbeat(Heartbeat heartbeat) {
     String name = heartbeat.metaserver().name();
     VolumeRules.label("a metaserver's name", name);
+    heartbeat.host().ifPresent(host -> VolumeRules.label("a metaserver's host", host));
     assignments.metaservers().note(heartbeat);
     return context
         .gate()

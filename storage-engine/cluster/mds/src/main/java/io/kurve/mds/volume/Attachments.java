@@ -72,7 +72,7 @@ public final class Attachments implements MetadataService {
 
   /**
    * @param placement of a copyset, with addresses and leader
-   * @param disksOn the disks on a host's machine
+   * @param disksOn the disks on the machine of an attachment's holder
    */
   public record Ground(
       PoolSpaces spaces,

@@ -19,6 +19,7 @@ final class Heartbeats {
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(5);
 
   private final SharedFileSystem.Metaserver self;
+  private final Optional<String> host;
   private final MetaserverRegistry mds;
   private final Assignments assignments;
   private final ProcessPorts ports;
@@ -29,10 +30,12 @@ final class Heartbeats {
 
   Heartbeats(
       SharedFileSystem.Metaserver self,
+      Optional<String> host,
       MetaserverRegistry mds,
       Assignments assignments,
       ProcessPorts ports) {
     this.self = self;
+    this.host = host;
     this.mds = mds;
     this.assignments = assignments;
     this.ports = ports;
@@ -65,7 +68,7 @@ final class Heartbeats {
           Stages.await(
               mds.metaserverHeartbeat(
                   new Heartbeat(
-                      self, assignments.reports(), last, SharedFileSystem.NEWEST_FORMAT)));
+                      self, assignments.reports(), last, SharedFileSystem.NEWEST_FORMAT, host)));
       if (!stopping.isDone()) {
         assignments.follow(assigned);
       }

@@ -54,6 +54,12 @@ public final class MetaserverMain {
       Option.port("--port", "the port for volume hosts").required();
   private static final Option<Integer> METRICS_PORT =
       Option.port("--metrics-port", "the port of /metrics, /healthz and /readyz").required();
+  private static final Option<String> HOST =
+      Option.text(
+              "--host",
+              "NAME",
+              "the --host of this machine's chunkservers, whose disks it then reads from")
+          .notBlank();
   private static final Option<String> PUBLISHED_ONLY =
       Option.flag(
           "--published-only",
@@ -89,6 +95,7 @@ public final class MetaserverMain {
               BIND,
               PORT,
               METRICS_PORT,
+              HOST,
               PUBLISHED_ONLY,
               READY_FILE,
               RECOVERY_POINTS,
@@ -152,6 +159,7 @@ public final class MetaserverMain {
     Heartbeats heartbeats =
         new Heartbeats(
             new SharedFileSystem.Metaserver(name, server.address()),
+            line.find(HOST),
             mds.metaservers(),
             assignments,
             resources.ports());

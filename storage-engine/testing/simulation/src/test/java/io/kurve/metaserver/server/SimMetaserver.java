@@ -58,6 +58,7 @@ public final class SimMetaserver {
         .execute(
             new Heartbeats(
                     new SharedFileSystem.Metaserver(client.name(), address),
+                    Optional.of(address.host()),
                     resources.mds(),
                     assignments,
                     ports)
