@@ -5,6 +5,8 @@ root=$(dirname "${BASH_SOURCE[0]}")/..
 launcher=${KURVE:-$root/kurve}
 # shellcheck source=build/packages.sh
 . "$root/build/packages.sh"
+mounts=()
+database_folder=
 
 usage() {
   sed -n '1d; /^#/!q; s/^# //p' "$0" >&2
@@ -57,6 +59,42 @@ record_ratio() { record "$1" "$(awk "BEGIN { printf \"%.2f\", $2 / $3 }")"; }
 add_volume() {
   kurve volume create "$1" --size "$2"
   kurve volume attach "$1"
+}
+
+# mount_new TYPE NAME SIZE: mounts a new file system at $work/NAME. The options of mkfs are the CSI driver's.
+mount_new() {
+  mkdir "$work/$2"
+  if [ "$1" = shared ]; then
+    kurve fs create "$2" --size "$3"
+    kurve fs mount "$2" "$work/$2"
+    return
+  fi
+  add_volume "$2" "$3"
+  case $1 in
+    ext4) mkfs.ext4 -q -b 4096 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "/dev/kurve/$2" ;;
+    xfs) mkfs.xfs -q -K -s size=4096 "/dev/kurve/$2" ;;
+  esac
+  mount "/dev/kurve/$2" "$work/$2"
+  mounts+=("$work/$2")
+}
+
+unmount_all() { [ ${#mounts[@]} = 0 ] || umount "${mounts[@]}"; }
+
+drop_caches() {
+  sync
+  echo 1 >/proc/sys/vm/drop_caches
+}
+
+# Debian keeps PostgreSQL's server programs outside the PATH.
+need_postgres() {
+  compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || need_packages /usr/lib/postgresql/initdb:postgresql
+  postgres_bin=$(compgen -G '/usr/lib/postgresql/*/bin' | tail -1)
+}
+
+# postgres PROGRAM ARGUMENT...: runs one of PostgreSQL's programs for the server in $database_folder.
+postgres() {
+  (cd / && PGDATA=$database_folder/data PGHOST=$database_folder PATH=$postgres_bin:$PATH \
+    setpriv --reuid postgres --regid postgres --clear-groups "$@") 2>>"$work/log"
 }
 
 print_medians() {
