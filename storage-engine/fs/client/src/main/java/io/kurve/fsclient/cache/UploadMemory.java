@@ -5,7 +5,7 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One mount's part in the heap that a host spends on uploads. A mount may always have one block
+ * One mount's part in the heap that a host spends on uploads, which is at most half. A mount may always have one block
  * under way, so stalled mounts slow the others down but never stop them.
  */
 public final class UploadMemory {
@@ -30,8 +30,10 @@ public final class UploadMemory {
   }
 
   public boolean hasSpaceFor(int bytes) {
-    return ownBytes + bytes <= BLOCK_BYTES
-        || hostBytes.get() + (long) copies * bytes <= hostLimitBytes;
+    long wanted = ownBytes + bytes;
+    return wanted <= BLOCK_BYTES
+        || (copies * wanted <= hostLimitBytes / 2
+            && hostBytes.get() + (long) copies * bytes <= hostLimitBytes);
   }
 
   public void add(long bytes) {

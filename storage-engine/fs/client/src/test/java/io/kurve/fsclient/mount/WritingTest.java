@@ -236,8 +236,8 @@ final class WritingTest {
     "false, false, 1024, 4",
     "true, false, 1024, 16",
     "true, true, 1024, 16",
-    "true, false, 256, 16",
-    "true, true, 256, 8"
+    "true, false, 256, 8",
+    "true, true, 256, 4"
   })
   void aFilesUploadsUnderWayFitItsStoreAndTheHeap(
       boolean inBucket, boolean encrypted, long heapMib, int uploads) {
