@@ -16,10 +16,11 @@ final class DeviceReadAhead {
   private static final String RAISED_KIB = "1024";
   private static final String DEFAULT_KIB = "128";
 
-  private final AtomicBoolean warned;
+  private final AtomicBoolean warned = new AtomicBoolean();
+  private final boolean isWanted;
 
-  DeviceReadAhead(boolean warns) {
-    this.warned = new AtomicBoolean(!warns);
+  DeviceReadAhead(boolean isWanted) {
+    this.isWanted = isWanted;
   }
 
   /** For a new attachment. The present value is only what the device's last user has left. */
@@ -34,7 +35,7 @@ final class DeviceReadAhead {
 
   private void set(String device, Predicate<String> isReplaced) {
     try {
-      replace(device, isReplaced, RAISED_KIB);
+      replace(device, isReplaced.and(_ -> isWanted), RAISED_KIB);
     } catch (IOException e) {
       LOG.atLevel(warned.getAndSet(true) ? Level.DEBUG : Level.WARN)
           .log(

@@ -47,11 +47,11 @@ final class LoopControl {
   }
 
   /**
-   * @param warns whether to log a warning if sysfs refuses a device's settings
+   * @param ofVolumes whether the devices are volumes; a mounted backup needs neither setting
    */
-  LoopControl(Posix posix, boolean warns) {
-    this.share = new WriteBackShare(warns);
-    this.readAhead = new DeviceReadAhead(warns);
+  LoopControl(Posix posix, boolean ofVolumes) {
+    this.share = new WriteBackShare(ofVolumes);
+    this.readAhead = new DeviceReadAhead(ofVolumes);
     this.posix = posix;
   }
 
