@@ -13,7 +13,8 @@ import java.util.Deque;
  * <p>I/O that succeeds proves that the volume was not fenced when the I/O began. That proof is a
  * lease of one second, and a successor waits twice as long. Journal writes renew the lease. Without
  * them, a read of the first superblock does, which is always mapped and so always reaches a
- * copyset.
+ * copyset. A follower may serve that read, so the volume counts as fenced only after the MDS has
+ * waited for local reads to end (D29). The successor's wait must follow that one, not overlap it.
  */
 final class Answers {
   static final Duration LEASE = Duration.ofSeconds(1);
