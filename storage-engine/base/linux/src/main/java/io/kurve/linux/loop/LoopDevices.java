@@ -32,7 +32,8 @@ public final class LoopDevices {
   }
 
   /**
-   * @param writesToChunkservers whether to raise the devices' read-ahead, and to warn if their write-back can't be limited
+   * @param writesToChunkservers whether to raise the devices' read-ahead, and to warn if their
+   *     write-back can't be limited
    */
   public LoopDevices(Posix posix, DescriptorOwner descriptors, boolean writesToChunkservers) {
     this.posix = posix;

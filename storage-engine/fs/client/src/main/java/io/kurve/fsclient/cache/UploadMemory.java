@@ -5,8 +5,8 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One mount's part in the heap that a host spends on uploads, which is at most half. A mount may always have one block
- * under way, so stalled mounts slow the others down but never stop them.
+ * One mount's part in the heap that a host spends on uploads, which is at most half. A mount may
+ * always have one block under way, so stalled mounts slow the others down but never stop them.
  */
 public final class UploadMemory {
   private static final long MIN_HOST_BYTES = 64 << 20;
