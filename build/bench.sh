@@ -28,8 +28,14 @@ kurve() { "$launcher" "$@" --dir "$work/playground" >>"$work/log" 2>&1; }
 
 finish() {
   [ $? = 0 ] || tail "$work/log" >&2
+  # One failed step must not leave the other processes and mounts behind.
+  set +e
   clean_up
   [ ! -d "$work/playground" ] || kurve playground destroy --yes
+  if findmnt --list --noheadings --output TARGET | grep -F "$work/" >&2; then
+    echo "${0##*/}: the folders above are still mounted — unmount them, and delete $work" >&2
+    exit 1
+  fi
   rm -rf "$work"
 }
 
@@ -95,6 +101,10 @@ need_postgres() {
 postgres() {
   (cd / && PGDATA=$database_folder/data PGHOST=$database_folder PATH=$postgres_bin:$PATH \
     setpriv --reuid postgres --regid postgres --clear-groups "$@") 2>>"$work/log"
+}
+
+kill_postgres() {
+  if [ -n "$database_folder" ] && [ -e "$database_folder/data/postmaster.pid" ]; then postgres pg_ctl stop --mode immediate; fi
 }
 
 print_medians() {
