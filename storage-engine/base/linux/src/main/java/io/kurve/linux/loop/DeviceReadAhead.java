@@ -25,17 +25,21 @@ final class DeviceReadAhead {
 
   /** For a new attachment. The present value is only what the device's last user has left. */
   void set(String device) {
-    set(device, _ -> true);
+    if (isWanted) {
+      set(device, _ -> true);
+    } else {
+      restore(device);
+    }
   }
 
   /** For an attachment in use. Any value but the kernel's default is an administrator's choice. */
   void raiseDefault(String device) {
-    set(device, DEFAULT_KIB::equals);
+    set(device, present -> isWanted && present.equals(DEFAULT_KIB));
   }
 
   private void set(String device, Predicate<String> isReplaced) {
     try {
-      replace(device, isReplaced.and(_ -> isWanted), RAISED_KIB);
+      replace(device, isReplaced, RAISED_KIB);
     } catch (IOException e) {
       LOG.atLevel(warned.getAndSet(true) ? Level.DEBUG : Level.WARN)
           .log(
