@@ -115,6 +115,24 @@ final class PosixFeaturesIT {
   }
 
   @Test
+  void anotherUsersShortAppendDropsTheSetIdBits(@TempDir Path folder) throws Throwable {
+    onMount(
+        "set-id",
+        folder,
+        mount ->
+            assertThat(
+                    script(
+                        """
+                        cd "$1"; echo first >f; chmod 6777 f
+                        exec 3>>f; echo second >&3; stat -c %a f
+                        setpriv --reuid 65534 --regid 65534 --clear-groups echo third >&3
+                        stat -c %a f; cat f
+                        """,
+                        mount))
+                .containsSubsequence("6777\n777\n", "first\nsecond\nthird"));
+  }
+
+  @Test
   void aRangeFromPosixFallocateIsWritableInAFullFileSystem(@TempDir Path folder) throws Throwable {
     onMount(
         "reserved",

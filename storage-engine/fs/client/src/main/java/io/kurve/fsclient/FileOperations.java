@@ -149,6 +149,13 @@ public interface FileOperations {
    */
   int write(long request, long inode, long handle, long offset, ByteBuffer data, int flags);
 
+  /**
+   * Writes all bytes or none, and never waits for a server. If it returns false, call {@link
+   * #write}.
+   */
+  boolean writeAtOnce(
+      long request, long inode, long handle, long offset, ByteBuffer data, int flags);
+
   /** FLUSH, which the kernel sends for each close(2). Releases the owner's fcntl locks. */
   void flush(long inode, long handle, long lockOwner);
 

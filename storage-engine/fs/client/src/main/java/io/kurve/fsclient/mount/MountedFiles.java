@@ -373,6 +373,32 @@ final class MountedFiles implements FileOperations {
   }
 
   @Override
+  public boolean writeAtOnce(
+      long request, long inode, long handle, long offset, ByteBuffer data, int flags) {
+    if (Posix.syncs(flags)) {
+      return false;
+    }
+    return inodes.with(
+        inode,
+        file -> {
+          if (!file.writer.tryLock()) {
+            return false;
+          }
+          try {
+            boolean written =
+                writes
+                    .prepareAtOnce(request, file, handle, offset, data, Posix.appends(flags))
+                    .filter(write -> call("write", write::getAsBoolean))
+                    .isPresent();
+            meter.written(written ? data.remaining() : 0);
+            return written;
+          } finally {
+            file.writer.unlock();
+          }
+        });
+  }
+
+  @Override
   public void flush(long inode, long handle, long lockOwner) {
     showTrueMtime(inode);
     runOnFile(

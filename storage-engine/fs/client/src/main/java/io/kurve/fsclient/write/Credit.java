@@ -95,7 +95,8 @@ public final class Credit {
     }
   }
 
-  private boolean takeAvailable(long bytes) {
+  /** Never asks the metaserver. */
+  boolean takeAvailable(long bytes) {
     synchronized (ledger) {
       if (available < bytes) {
         return false;

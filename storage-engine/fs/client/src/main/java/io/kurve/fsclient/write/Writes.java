@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -180,6 +181,56 @@ public final class Writes {
   }
 
   /**
+   * Prepares a write that only extends an open slice, and so waits for no server. The caller holds
+   * the file's writer lock until the result has run.
+   *
+   * @return the write, which gives false if it has written nothing
+   */
+  public Optional<BooleanSupplier> prepareAtOnce(
+      long request, FileState file, long handle, long offset, ByteBuffer data, boolean append) {
+    synchronized (ledger) {
+      PendingSlice last = file.pending.peekLast();
+      if (last == null
+          || last.logged.isTentative()
+          || last.logged.isAppend() != append
+          || last.awaitsRest
+          || (append && mayContinue(handle, offset, data.remaining()))
+          || !file.isKnown()
+          || !hasSpace()
+          || ledger.state().remembers(request)) {
+        return Optional.empty();
+      }
+      long at = append ? last.logged.end() : offset;
+      Piece piece = new Piece(request, handle, at, data.slice(), append, false);
+      boolean fits =
+          last.stage == PendingSlice.Stage.OPEN
+              && piece.length() > 0
+              && at >= last.logged.blockEnd() - BLOCK_BYTES
+              && at <= last.logged.blockEnd() - piece.length();
+      return fits ? Optional.of(() -> writeAtOnce(file, piece)) : Optional.empty();
+    }
+  }
+
+  private boolean writeAtOnce(FileState file, Piece piece) {
+    long cost = cost(file, piece);
+    try {
+      if (!credit.takeAvailable(cost) || !appendWithCredit(file, piece, cost, false)) {
+        return false;
+      }
+    } catch (IOException e) {
+      LOG.debug("The write is repeated on a thread that may wait for space", e);
+      return false;
+    }
+    if (piece.append()) {
+      synchronized (ledger) {
+        file.pages.invalidate();
+      }
+    }
+    mount.cache().trim();
+    return true;
+  }
+
+  /**
    * Orders the change behind the file's pending data, and returns what is still to be sent. The
    * caller holds the file's writer lock.
    */
@@ -304,11 +355,18 @@ public final class Writes {
       covered = hadPending && credit.take(cost);
     }
     long taken = covered ? cost : credit.takeRest();
-    boolean tentative = !covered;
+    var _ = appendWithCredit(file, piece, taken, !covered);
+  }
+
+  /** Gives the credit back unless the piece is written. */
+  private boolean appendWithCredit(FileState file, Piece piece, long taken, boolean tentative)
+      throws IOException {
     try {
-      if (!lifetime.inFolder(() -> appendToSlice(file, piece, taken, tentative))) {
+      boolean written = lifetime.inFolder(() -> appendToSlice(file, piece, taken, tentative));
+      if (!written) {
         credit.settle(taken);
       }
+      return written;
     } catch (IOException | ErrnoException e) {
       credit.settle(taken);
       throw e;

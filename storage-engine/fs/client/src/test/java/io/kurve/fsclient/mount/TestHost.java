@@ -241,9 +241,22 @@ final class TestHost {
   }
 
   int write(Open file, long offset, byte[] data) {
+    // As the volume host does, which tries the path without waits first.
     return call((files, request) ->
-        files.write(
-            request, file.inode(), file.handle(), offset, ByteBuffer.wrap(data), file.flags()));
+        data.length <= 8 << 10 && writeAtOnce(files, request, file, offset, data)
+            ? data.length
+            : files.write(
+                request, file.inode(), file.handle(), offset, ByteBuffer.wrap(data), file.flags()));
+  }
+
+  boolean writeAtOnce(Open file, long offset, byte[] data) {
+    return call((files, request) -> writeAtOnce(files, request, file, offset, data));
+  }
+
+  private static boolean writeAtOnce(
+      FileOperations files, long request, Open file, long offset, byte[] data) {
+    return files.writeAtOnce(
+        request, file.inode(), file.handle(), offset, ByteBuffer.wrap(data), file.flags());
   }
 
   byte[] read(Open file, long offset, int length) {

@@ -67,6 +67,51 @@ final class WritingTest {
   }
 
   @Test
+  void aWriteIsAnsweredAtOnceOnlyIfItExtendsAnOpenSliceWithoutASync() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a");
+      Open file = host.create("f");
+      Open syncing = host.open("f", O_RDWR | TestHost.O_SYNC);
+      Open appending = host.open("f", O_RDWR | TestHost.O_APPEND);
+      byte[] line = bytes(1, 100);
+
+      assertThat(host.writeAtOnce(file, 0, line)).isFalse();
+      host.write(file, 0, line);
+      assertThat(host.writeAtOnce(syncing, 100, line)).isFalse();
+      assertThat(host.writeAtOnce(file, BLOCK_BYTES - 99, line)).isFalse();
+      assertThat(host.writeAtOnce(appending, 0, line)).isFalse();
+      assertThat(host.writeAtOnce(file, 100, bytes(2, 100))).isTrue();
+      host.write(appending, 0, bytes(3, 100));
+      assertThat(host.writeAtOnce(file, 0, line)).isFalse();
+      assertThat(host.writeAtOnce(appending, 0, bytes(4, 100))).isTrue();
+      host.fsync(file);
+
+      ByteBuffer expected = ByteBuffer.allocate(400);
+      IntStream.rangeClosed(1, 4).forEach(seed -> expected.put(bytes(seed, 100)));
+      assertThat(fs.mount("b").load("f")).isEqualTo(expected.array());
+    }
+  }
+
+  @Test
+  void f20AWriteThatNeedsMoreCreditIsNotAnsweredAtOnce() {
+    try (TestFileSystem fs = new TestFileSystem(root, 1 << 20)) {
+      TestHost host = fs.mount("a");
+      Open file = host.create("f");
+      byte[] page = new byte[4096];
+      host.write(file, 0, page);
+      host.sent.clear();
+
+      int written = page.length;
+      while (host.writeAtOnce(file, written, page)) {
+        written += page.length;
+      }
+
+      assertThat(written).isBetween(2 * page.length, 1 << 20);
+      assertThat(host.sent).noneMatch(FileRequest::hasReserveCredit);
+    }
+  }
+
+  @Test
   void f7NothingIsCommittedBeforeItAndAllEarlierSlicesAreStored() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost writer = fs.mount("a");

@@ -194,13 +194,42 @@ final class FileCalls {
    * @return the number of bytes written
    */
   int write(KernelRequest request, ByteBuffer data) {
-    int requestFlags = request.u32(20);
-    if ((requestFlags & WRITE_KILL_SUIDGID) != 0) {
+    if (dropsSetId(request)) {
       dropSetId(request);
     }
-    int fileFlags = (requestFlags & WRITE_CACHE) == 0 ? request.u32(32) : 0;
     return files.write(
-        request.number(), request.inode(), request.u64(0), request.u64(8), data, fileFlags);
+        request.number(),
+        request.inode(),
+        request.u64(0),
+        request.u64(8),
+        data,
+        fileFlags(request));
+  }
+
+  /** Writes all bytes if that needs no server. Otherwise it writes none, and returns false. */
+  boolean writeAtOnce(KernelRequest request, ByteBuffer data) {
+    boolean keepsMode =
+        !dropsSetId(request)
+            || files
+                .getAttributesAtOnce(request.inode())
+                .filter(file -> (file.getMode() & (S_ISUID | S_ISGID)) == 0)
+                .isPresent();
+    return keepsMode
+        && files.writeAtOnce(
+            request.number(),
+            request.inode(),
+            request.u64(0),
+            request.u64(8),
+            data,
+            fileFlags(request));
+  }
+
+  private static boolean dropsSetId(KernelRequest write) {
+    return (write.u32(20) & WRITE_KILL_SUIDGID) != 0;
+  }
+
+  private static int fileFlags(KernelRequest write) {
+    return (write.u32(20) & WRITE_CACHE) == 0 ? write.u32(32) : 0;
   }
 
   /** The kernel does this itself before a buffered write, but not before a direct one. */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   /dev/fuse --read(2)--> one reader --> a virtual thread for each request --write(2)--> /dev/fuse
  * </pre>
  *
+ * The reader itself answers requests that need no server, such as leased lookups and short writes.
  * With one reader, an INTERRUPT always finds its request, and a successor knows where the resent
  * requests end. Only long transfers keep a large buffer while they wait.
  */

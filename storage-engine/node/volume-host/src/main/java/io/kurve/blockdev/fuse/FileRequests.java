@@ -28,6 +28,9 @@ final class FileRequests {
   /** Leaves half of the tiny buffers to the requests that end the waits. */
   private static final int MAX_LOCK_WAITS = Size.TINY.slots / 2;
 
+  /** Covers the usual output buffers. Longer writes gain more from running in parallel. */
+  private static final int MAX_IMMEDIATE_WRITE_BYTES = 8 << 10;
+
   /**
    * @param buffer holds the request for a successor until it is answered
    * @param repeated whether a predecessor may have begun the request
@@ -139,7 +142,7 @@ final class FileRequests {
   private void run(Running call) {
     switch (call.request().opcode()) {
       case FuseWire.READ -> startAfterAppends(call);
-      case FuseWire.WRITE -> start(call, () -> write(call));
+      case FuseWire.WRITE -> writeOrStart(call);
       case FuseWire.GETLK, FuseWire.SETLK -> startAfterReleases(call);
       default -> {
         if (call.waitsForLock() && !call.repeated() && running.size() >= MAX_LOCK_WAITS) {
@@ -174,6 +177,28 @@ final class FileRequests {
       replies.release(call.buffer(), () -> files.answered(request.number()));
     } else if (handled) {
       pool.giveBack(call.buffer());
+    }
+  }
+
+  /** For a short write, the hand-off to a thread would take longer than the write itself. */
+  private void writeOrStart(Running call) {
+    KernelRequest request = call.request();
+    int length = request.u32(16);
+    AtomicBoolean waits = new AtomicBoolean();
+    Runnable atOnce =
+        () -> {
+          if (length <= MAX_IMMEDIATE_WRITE_BYTES
+              && calls.writeAtOnce(request, call.buffer().payload(length))) {
+            sendWritten(call, length);
+          } else {
+            waits.set(true);
+          }
+        };
+    boolean handled = guarded(request, atOnce);
+    if (waits.get()) {
+      start(call, () -> sendWritten(call, calls.write(request, call.buffer().payload(length))));
+    } else if (handled) {
+      replies.release(call.buffer(), () -> files.answered(request.number()));
     }
   }
 
@@ -267,12 +292,11 @@ final class FileRequests {
     replies.send(buffer, request.unique(), 0, buffer.payload().asSlice(0, bytes));
   }
 
-  private void write(Running call) {
-    KernelRequest request = call.request();
+  private void sendWritten(Running call, int written) {
     RequestBuffer buffer = call.buffer();
-    int written = calls.write(request, buffer.payload(request.u32(16)));
     MemorySegment body = buffer.body();
-    replies.send(buffer, request.unique(), 0, body.asSlice(0, FuseWire.putWritten(body, written)));
+    replies.send(
+        buffer, call.request().unique(), 0, body.asSlice(0, FuseWire.putWritten(body, written)));
   }
 
   /**
