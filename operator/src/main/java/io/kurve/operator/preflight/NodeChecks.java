@@ -20,7 +20,7 @@ final class NodeChecks {
   private static final ByteSize OTHER_NODE_MEMORY = new ByteSize(824L << 20);
 
   /**
-   * The node's own pods as in docs/start/production.md, an operator and a CSI controller. A storage
+   * The node's own pods as in docs/start/sizing.md, an operator and a CSI controller. A storage
    * node has one disk, and also a metaserver.
    */
   private static final long STORAGE_NODE_MILLICORES = 1010;
