@@ -17,7 +17,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /**
- * For build/bench-metadata: fills a playground with volumes and the records of their claims, as on
+ * For build/bench/metadata: fills a playground with volumes and the records of their claims, as on
  * Kubernetes. Each line of input then changes a record.
  */
 final class ManyClaimsLoad {

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by the benchmarks. Each defines clean_up, which runs on exit before the playground is destroyed.
 shopt -s inherit_errexit
-root=$(dirname "${BASH_SOURCE[0]}")/..
+root=$(dirname "${BASH_SOURCE[0]}")/../..
 launcher=${KURVE:-$root/kurve}
 # shellcheck source=build/packages.sh
 . "$root/build/packages.sh"
