@@ -13,10 +13,15 @@ usage() {
   exit 2
 }
 
-# begin_benchmark ALL-PARTS DIR [PART...]: sets `parts` and `work`.
-begin_benchmark() {
+# choose_parts ALL-PARTS DIR [PART...]: sets `parts`.
+choose_parts() {
   parts=${*:3}
   if [ $# = 1 ] || [[ $2 == -* ]] || ! [[ " ${parts:=$1}" =~ ^(\ (${1// /|}))+$ ]]; then usage; fi
+}
+
+# begin_benchmark ALL-PARTS DIR [PART...]: sets `parts` and `work`.
+begin_benchmark() {
+  choose_parts "$@"
   need_packages fio:fio
   mkdir "$2"
   work=$(readlink -f "$2")
