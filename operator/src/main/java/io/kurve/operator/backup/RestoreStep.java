@@ -38,14 +38,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one restore one step further.
+ * One reconciliation of the KurveRestore of one claim. It looks at the restore's Jobs, claim and
+ * volume, does the next thing that is missing, and returns an {@link Outcome} for the status. The
+ * {@link RestoreTask} says what the goal is. An ordinary restore goes through these steps:
  *
  * <pre>
  *   a Job finds the backup ─> a Pending claim ─> a Job fills the volume ─> PersistentVolume ─> Bound
  * </pre>
  *
- * The claim comes before the data, so that the namespace's quota applies. The chosen backup is read
- * only from the Jobs or from a parent restore, which tenants can't change.
+ * <p>The claim comes before the data, so that the namespace's quota applies. The chosen backup is
+ * read only from the Jobs or from a parent restore, which tenants can't change. A parent is a
+ * restore of namespaces, and has one child restore for each claim.
+ *
+ * <p>The outcome has one of five phases:
+ *
+ * <ul>
+ *   <li><b>Restoring</b>: the steps above are under way, or a standby is applying a backup.
+ *   <li><b>Waiting</b>: an obstacle blocks the next step, which is tried again.
+ *   <li><b>Standby</b>: the claim stays Pending. A newer backup or a promotion moves the restore
+ *       on.
+ *   <li><b>Completed</b>: the claim is bound. This phase is final.
+ *   <li><b>Failed</b>: the restore can't succeed. This phase is final, so a standby waits instead.
+ * </ul>
  */
 final class RestoreStep {
   private static final int MAX_REFUSALS = 3;
@@ -54,7 +68,7 @@ final class RestoreStep {
   /** The annotation of a Job that writes into a file system's bucket: that bucket's URL. */
   static final String DATA_URL = "kurve.io/data-url";
 
-  /** What the status is to say. */
+  /** The phase, condition and progress for the restore's status. */
   record Outcome(Phase phase, Finding finding, Optional<String> progress) {
     Outcome(Phase phase, Finding finding) {
       this(phase, finding, Optional.empty());
@@ -79,12 +93,12 @@ final class RestoreStep {
       return new Outcome(Phase.Standby, Finding.not(Reason.Standby, message));
     }
 
-    /** Turns an obstacle that the step throws into the phase Waiting. */
+    /** Runs the step, and turns a refusal by Kurve or Kubernetes into the phase Waiting. */
     static Outcome of(Supplier<Outcome> step) {
       return attempt(step, obstacle -> obstacle);
     }
 
-    /** The same for a step with another result. */
+    /** Like {@link #of}, for a step that returns another type. */
     static <T> T attempt(Supplier<T> step, Function<Outcome, T> ifBlocked) {
       try {
         return step.get();
@@ -103,7 +117,7 @@ final class RestoreStep {
           progress);
     }
 
-    /** For a standby, whose data a final failure would delete. */
+    /** Turns Failed into Waiting. A standby needs this, because a failure would delete its data. */
     Outcome withoutFailure() {
       return phase == Phase.Failed ? waiting(finding.message()) : this;
     }
@@ -125,7 +139,7 @@ final class RestoreStep {
   private Optional<FoundBackup> chosen = Optional.empty();
 
   /**
-   * @param keySecret of the restore, or of its parent
+   * @param keySecret the Secret with the backups' key, as the restore or its parent names it
    */
   RestoreStep(
       OperatorContext context,
@@ -144,12 +158,15 @@ final class RestoreStep {
     this.jobs = jobs;
   }
 
-  /** The backup, if this step has seen it. */
+  /** The backup to restore, if this reconciliation has seen it. */
   Optional<FoundBackup> chosen() {
     return chosen;
   }
 
-  /** The task that this step wants in a batch. The step's outcome assumes that the batch starts. */
+  /**
+   * The standby update that this step wants to run in a batch, which is one Job for many claims.
+   * The step's outcome assumes that the batch starts.
+   */
   Optional<Task> smallUpdate() {
     return smallUpdate;
   }
@@ -212,16 +229,20 @@ final class RestoreStep {
     }
     chosen = found.get().stream().findFirst();
     chosen
-        .filter(backup -> backup.kind() != BackupKind.RECOVERY_POINT && isOld(job.get()))
+        .filter(backup -> backup.kind() != BackupKind.RECOVERY_POINT && isLeaseDue(job.get()))
         .ifPresent(backup -> renewLease(search, backup));
     return chosen.map(this::startCopy).orElseGet(() -> Outcome.failed(search.nothingFound()));
   }
 
-  private boolean isOld(Job job) {
+  private boolean isLeaseDue(Job job) {
     return Jobs.created(job).plus(ClaimSearch.LEASE_RENEWAL).isBefore(context.clock().instant());
   }
 
-  /** Takes the slot of an update, because the copy may be waiting for one of the other slots. */
+  /**
+   * Runs a Job that renews the backup's lease, so that the backup is not pruned before the copy
+   * starts. The Job takes one of the slots for standby updates, because the copy may be waiting for
+   * one of the other slots.
+   */
   private void renewLease(BackupSearch search, FoundBackup backup) {
     String name = target.volume() + "-lease";
     Optional<Job> last = cluster.owned().named(Job.class, name);
@@ -232,7 +253,7 @@ final class RestoreStep {
     last.filter(job -> !Jobs.hasEnded(job))
         .flatMap(jobs::progress)
         .ifPresent(report -> SearchDeadline.extend(context, last.orElseThrow(), report));
-    last.filter(Jobs::hasEnded).filter(this::isOld).ifPresent(cluster.owned()::delete);
+    last.filter(Jobs::hasEnded).filter(this::isLeaseDue).ifPresent(cluster.owned()::delete);
   }
 
   private Outcome startCopy(FoundBackup backup) {
@@ -250,14 +271,15 @@ final class RestoreStep {
   /**
    * Checks that the backup can be restored, and creates the claim.
    *
-   * @param next gets the command that restores the backup, and the bucket of a file system's data
+   * @param next receives the command that restores the backup, and the bucket for a file system's
+   *     data
    */
   private Outcome prepare(
       FoundBackup backup,
       Consumer<RestoredClaim> createClaim,
       BiFunction<Command, Optional<Bucket>, Outcome> next) {
     chosen = Optional.of(backup);
-    // First, because the user may be told below to delete the live claim.
+    // Check the backup first, because a later error may tell the user to delete the live claim.
     Optional<String> obstacle =
         backup
             .obstacle(keySecret)
@@ -265,7 +287,8 @@ final class RestoreStep {
     if (obstacle.isPresent()) {
       return Outcome.failed(obstacle.get());
     }
-    // A new cluster has its object stores before its disks, and a Job that fails ends the restore.
+    // A new cluster has its object stores before its disks. A Job that started now would fail, and
+    // that would end the restore.
     if (!cluster.isReady()) {
       return Outcome.waiting(
           "KurveCluster "
@@ -295,8 +318,10 @@ final class RestoreStep {
   }
 
   /**
-   * A standby keeps following beside another claim of its name, which only holds up the promotion.
-   * It waits for an earlier restore's claim, because it can take that over only without data.
+   * Creates or adopts a standby's claim if possible. An unrelated claim of the same name blocks
+   * only the promotion, so the standby keeps applying backups. A Pending claim of an earlier
+   * restore makes the standby wait, because the standby can take that claim over only while the
+   * standby has no data.
    */
   private void offerClaim(RestoredClaim wanted) {
     if (target
@@ -311,7 +336,7 @@ final class RestoreStep {
     return RestoreTarget.parentOf(restore, context.namespace()).isPresent();
   }
 
-  /** Only a restore of namespaces creates namespaces. */
+  /** Makes sure that the target namespace exists. Only a restore of namespaces may create it. */
   private void requireNamespace() {
     if (client.namespaces().withName(target.namespace()).get() != null) {
       return;
@@ -341,7 +366,8 @@ final class RestoreStep {
           "claim " + target.title() + " exists, and is never overwritten",
           "delete it, or create a new restore with target.claim");
     }
-    // The application may be deployed before the copy has a slot.
+    // Release the fields now: the application may be deployed while the copy still waits for a
+    // slot.
     wanted.releaseFields(claim);
     return claim;
   }
@@ -360,7 +386,9 @@ final class RestoreStep {
         .unmarshal(job.getMetadata().getAnnotations().get(BACKUP), FoundBackup.class);
   }
 
-  /** The status names a backup only once the standby has its data. */
+  /**
+   * Applies a backup to a standby. The status names the backup only once the standby has its data.
+   */
   private Outcome apply(FoundBackup backup, boolean isFirstCopy) {
     Outcome outcome =
         Outcome.of(() ->
@@ -371,17 +399,17 @@ final class RestoreStep {
   }
 
   /**
-   * Runs numbered Jobs, one at a time. The last Job stays, as the record of what to clean up. While
-   * that Job is a success, batches apply the later backups.
+   * Brings a standby volume to the backup with numbered Jobs, one at a time. The last Job is kept
+   * as the record of what to clean up. If that Job has succeeded, batches may apply later backups.
    */
   private Outcome follow(FoundBackup backup, Command command, boolean isFirstCopy) {
     if (backup.kind().isShared()) {
       return Outcome.standby("shared claim " + target.title() + " is restored at the promotion");
     }
     List<Job> runs = target.jobsIn(cluster).reversed();
-    for (Job spent : runs.stream().skip(1).toList()) {
-      jobs.logRetry(spent);
-      cluster.owned().delete(spent);
+    for (Job earlier : runs.stream().skip(1).toList()) {
+      jobs.logRetry(earlier);
+      cluster.owned().delete(earlier);
     }
     Outcome done =
         Outcome.standby("backup " + backup.name() + " is applied to claim " + target.title());
@@ -401,8 +429,8 @@ final class RestoreStep {
         return running(last, applied);
       }
       if (isWanted) {
-        // Waiting makes the parent move on to a newer group, but a first copy resumes only its own
-        // backup.
+        // The phase Waiting makes the parent move on to a newer group of backups. An interrupted
+        // first copy can resume only its own backup, so it stays in Restoring.
         Outcome failed =
             isFirstCopy && jobs.refusals(last) == 0
                 ? Outcome.restoring("the copy will resume: " + jobs.failure(last))
@@ -428,7 +456,10 @@ final class RestoreStep {
     };
   }
 
-  /** The status is the only lasting record of what a batch has applied. */
+  /**
+   * Whether the status names this backup. The status is the only lasting record of what a batch has
+   * applied.
+   */
   private boolean hasReported(FoundBackup backup) {
     KurveRestore.Status status = restore.getStatus();
     return status != null
@@ -487,19 +518,20 @@ final class RestoreStep {
       return claimLost();
     }
     wanted.releaseFields(claim.get());
-    // The Job's further attempts are for interruptions, and not for a wrong key or damage.
+    // The Job's retries are meant for interruptions. They can't fix a wrong key or a damaged
+    // backup.
     if (!Jobs.hasEnded(job) && jobs.refusals(job) < MAX_REFUSALS) {
       return running(job, backup);
     }
-    // Also after a failure: a pod that is lost after its success is retried, and finds the name
-    // taken.
+    // Look for the volume even if the Job failed. A pod that is lost after it succeeded is retried,
+    // and the retry fails because the volume's name is taken.
     return restored(backup.kind(), wanted)
         .map(volume -> bind(volume, wanted, claim.get()))
         .orElseGet(() -> Jobs.hasSucceeded(job) ? volumeLost() : Outcome.failed(jobs.failure(job)));
   }
 
   private Outcome bind(StorageHandle volume, RestoredClaim wanted, PersistentVolumeClaim claim) {
-    // After the copy, which the limits would slow down.
+    // Set the rate limits only now, because they would have slowed the copy down.
     if (volume instanceof VolumeHandle block && !wanted.limits().isEmpty()) {
       Volume _ = Stages.await(cluster.engine().volumes().limit(block.volume(), wanted.limits()));
     }
