@@ -72,15 +72,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over a cluster, in the order in which its parts need each other:
+ * Reconciles KurveCluster resources: it creates and updates a cluster's servers, writes the
+ * cluster's status, and tears the cluster down when the resource is deleted. A reconciliation
+ * handles the parts in the order in which they depend on each other:
  *
  * <pre>
- *   Secret ─> id in the status ─> certificates ─> etcd ─> MDS ─> it answers: the order to make it is withdrawn
- *          ─> metaservers, pools, disks ─> chunkservers ─> policy ─> one step of a roll
- *          ─> format ─> object stores ─> one step of TLS ─> status
+ *   Secret ─> id in the status ─> certificates ─> etcd ─> MDS ─> once it answers, bootstrap is disabled
+ *          ─> metaservers, pools, disks ─> chunkservers ─> policy ─> one step of a rolling update
+ *          ─> format ─> object stores ─> one step of a TLS change ─> status
  * </pre>
  *
- * A pass waits for nothing: it does what can be done, says what is missing, and is run again.
+ * <p>A reconciliation never waits for a part to become ready. It does what it can, reports what is
+ * missing, and runs again later.
  */
 public final class Clusters {
 
@@ -92,7 +95,7 @@ public final class Clusters {
 
   private final Map<String, Memory> memories = new ConcurrentHashMap<>();
 
-  /** What the passes over one cluster remember. These passes never run at the same time. */
+  /** What is kept between the reconciliations of one cluster, which never run at the same time. */
   private record Memory(
       StoreWatch stores, AbsenceTimers disks, AbsenceTimers members, ClaimRecords claims) {}
 
@@ -102,13 +105,16 @@ public final class Clusters {
         new Templates(context.client().getKubernetesSerialization(), context.pullSecrets());
   }
 
-  /** Returns whether nothing is wrong or under way. */
+  /** Reconciles the cluster. Returns true if nothing is wrong or in progress. */
   public boolean reconcile(String name) {
     KurveCluster cluster = read(name);
     return cluster == null || reconcile(cluster, new Report(context.statuses(), cluster));
   }
 
-  /** Returns whether the object may go. Till then a cluster with volumes is kept as ever. */
+  /**
+   * Takes one step of a deleted cluster's teardown, and returns whether the resource may now be
+   * removed. While volumes or snapshots block the deletion, the cluster is reconciled as usual.
+   */
   public boolean release(String name) {
     KurveCluster cluster = read(name);
     if (cluster == null) {
@@ -127,14 +133,14 @@ public final class Clusters {
     if (id.isEmpty()) {
       return true;
     }
-    // One that was never taken for the retained cluster of its name has no right to that one's
+    // A resource that never adopted the retained cluster of its name must not delete that cluster's
     // data.
     Optional<ClusterSecret> own =
         secret.filter(found -> found.id().toString().equals(report.clusterId));
     ClusterId clusterId = ClusterId.parse(id.get());
     ClusterTls tls = new ClusterTls(context, cluster, clusterId);
     Owned owned = owned(cluster);
-    // A wipe needs the disk agents, also after the cluster was off for years.
+    // A wipe needs the disk agents, so renew certificates that expired while the cluster was off.
     own.filter(_ -> tls.hasExpired())
         .flatMap(found -> tls.prepare(owned, found.ordersBootstrap()))
         .ifPresent(refusal -> report.find(ClusterConditions.TLS_UP_TO_DATE, refusal));
@@ -157,17 +163,20 @@ public final class Clusters {
     }
   }
 
-  /** The caller closes the connection. Empty when there is no such cluster yet. */
+  /** Connects to the cluster; empty if it does not exist yet. The caller closes the connection. */
   public Optional<Engine> connect(String name) {
     return open(name).map(Reconciliation::engine);
   }
 
-  /** The caller closes the result. Empty when there is no such cluster yet. */
+  /** Access to the cluster; empty if it does not exist yet. The caller closes the result. */
   public Optional<ClusterAccess> access(String name) {
     return open(name).map(ClusterAccess::new);
   }
 
-  /** For who wants its servers; he closes the engine. Empty when there is no such cluster yet. */
+  /**
+   * Opens the cluster for a caller that needs its servers; empty if it does not exist yet. The
+   * caller closes the result's engine.
+   */
   public Optional<Reconciliation> open(String name) {
     return Optional.ofNullable(read(name))
         .flatMap(cluster ->
@@ -181,12 +190,12 @@ public final class Clusters {
                         new ClusterTls(context, cluster, secret.id()))));
   }
 
-  /** From the API server itself: a cache may lack what the last pass has recorded. */
+  /** Reads from the API server, because a cache may lack what the last reconciliation recorded. */
   private @Nullable KurveCluster read(String name) {
     return context.client().resources(KurveCluster.class).withName(name).get();
   }
 
-  /** Without its Secret no server believes the operator. */
+  /** Without the cluster's Secret, the connection gets a random key, which every server refuses. */
   private Reconciliation reconciliation(
       KurveCluster cluster,
       ClusterId id,
@@ -266,29 +275,30 @@ public final class Clusters {
     ClusterTls tls = new ClusterTls(context, cluster, secret.id());
     Optional<Finding> refusal = tls.prepare(owned, secret.ordersBootstrap());
     refusal.ifPresent(finding -> report.find(ClusterConditions.TLS_UP_TO_DATE, finding));
-    // A cluster that is to start with TLS must not start without.
+    // A new cluster that asks for TLS must not start without it.
     if (refusal.isPresent() && owned.all(StatefulSet.class).isEmpty()) {
       report.find(Condition.READY, refusal.get());
       return;
     }
-    Reconciliation plain = reconciliation(cluster, secret.id(), owned, Optional.of(secret), tls);
-    try (Engine _ = plain.engine()) {
-      Reconciliation reconciliation = orderDrains(plain);
-      // A new driver would give empty volumes to claims whose records are not reserved yet (rule
-      // 61).
+    Reconciliation unordered =
+        reconciliation(cluster, secret.id(), owned, Optional.of(secret), tls);
+    try (Engine _ = unordered.engine()) {
+      Reconciliation reconciliation = orderDrains(unordered);
+      // The CSI driver may learn of a recovered cluster only after its claims are restored (rule
+      // 61). Otherwise the driver would give those claims new, empty volumes.
       if (!secret.hasRestoredClaims()
           && report.capacity == null
           && new SavedVolumes(reconciliation).areAbsent()) {
-        // The driver's Secrets may come from a backup.
+        // The driver may know the cluster already, from Secrets that were restored from a backup.
         DriverContacts.forget(context, reconciliation.name());
       }
-      boolean mayTell =
+      boolean mayTellDriver =
           secret.hasRestoredClaims() || DriverContacts.knows(context, reconciliation.name());
-      if (mayTell) {
+      if (mayTellDriver) {
         tellDriver(reconciliation, secret, tls);
       }
       reconcile(reconciliation, secret, report);
-      if (!mayTell && secret.hasRestoredClaims()) {
+      if (!mayTellDriver && secret.hasRestoredClaims()) {
         tellDriver(reconciliation, secret, tls);
       }
       report.find(
@@ -298,11 +308,11 @@ public final class Clusters {
     report.tls = tls.summary();
   }
 
-  private static Reconciliation orderDrains(Reconciliation plain) {
-    OnlyNode state = OnlyNodeDrain.find(plain.client(), plain.spec());
+  private static Reconciliation orderDrains(Reconciliation unordered) {
+    OnlyNode state = OnlyNodeDrain.find(unordered.client(), unordered.spec());
     DrainOrder order =
-        state == OnlyNode.NOT_ALONE ? SoleServers.drainOrder(plain) : DrainOrder.NONE;
-    Reconciliation ordered = plain.on(state, order.heldRoles());
+        state == OnlyNode.NOT_ALONE ? SoleServers.drainOrder(unordered) : DrainOrder.NONE;
+    Reconciliation ordered = unordered.on(state, order.heldRoles());
     OnlyNodeDrain.applyBudgets(ordered, order.needsOperator());
     return ordered;
   }
@@ -317,8 +327,8 @@ public final class Clusters {
   }
 
   /**
-   * Returns false if a new cluster is refused. An existing one still needs its certificates
-   * renewed.
+   * Checks the spec against the service mesh. Returns false if a mismatch refuses a new cluster. An
+   * existing cluster is still reconciled, because its certificates must be renewed.
    */
   private boolean checkMesh(KurveCluster cluster, Owned owned, Report report) {
     Optional<Finding> mismatch = MeshChecks.mismatch(cluster.getSpec(), context.mesh());
@@ -398,7 +408,10 @@ public final class Clusters {
     }
   }
 
-  /** The recovery waits for the chunkservers. Everything else waits for the recovery. */
+  /**
+   * Starts the chunkservers during a recovery from the disks. The recovery waits for them, and
+   * everything else waits for the recovery.
+   */
   private static void startChunkservers(Reconciliation reconciliation, DiskRecoverySteps recovery) {
     Set<StoreId> stores =
         recovery.isOrdered()
@@ -418,6 +431,10 @@ public final class Clusters {
     Roll.unblock(reconciliation);
   }
 
+  /**
+   * Reconciles everything that comes after the MDS. Steps that need the MDS's answer are skipped
+   * without it.
+   */
   private void serve(
       Reconciliation reconciliation,
       ClusterSecret secret,
@@ -431,7 +448,8 @@ public final class Clusters {
       secret.withdrawOrder(context);
       SpentAnnotations.markAll(context.client(), reconciliation.cluster());
       VolumeHosts.ensure(reconciliation);
-      // The pod of a dead node stays ready for a minute. An MDS that answers proves the majority.
+      // This needs a majority of etcd. Ready pods don't prove one, because the pod of a dead node
+      // stays ready for a minute. An answer from the MDS does.
       new EtcdVolumes(reconciliation).leaveDepartedNodes(memory.members(), false);
     }
     Optional<Answer<List<SharedFileSystem>>> fileSystems =
@@ -445,7 +463,7 @@ public final class Clusters {
     Optional<Integer> version = format.flatMap(Answer::value);
     PoolSetup pools = new PoolSetup(reconciliation, version);
     pools.createMissing();
-    // Without the format, a disk could be claimed without its zone.
+    // Until the cluster's format is known, a disk could be claimed without its zone.
     Disks disks =
         new Disks(reconciliation, registered.filter(_ -> version.isPresent()), pools, Set.of());
     disks.followDepartures(memory.disks());
@@ -511,7 +529,8 @@ public final class Clusters {
             report.find(
                 ClusterConditions.FILE_SYSTEMS_UP_TO_DATE,
                 FileSystemFormats.follow(reconciliation, known, upToDate)));
-    // Last, so that a Secret that Kubernetes refuses for its size holds up nothing else.
+    // This comes last, so that nothing else is blocked if Kubernetes refuses the Secret as too
+    // large.
     report.find(
         ClusterConditions.OBJECT_STORES_READY,
         ObjectStores.reconcile(reconciliation, fileSystems.flatMap(Answer::value)));
