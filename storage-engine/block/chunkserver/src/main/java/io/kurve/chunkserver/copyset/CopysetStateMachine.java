@@ -54,7 +54,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of a copyset: control state in memory, blocks in the chunk store.
+ * The state machine of one replica of a copyset. It applies the committed entries of the copyset's
+ * Raft log. Blocks go to the chunk store. The control state (grants, request ids, the chunk list
+ * and snapshot layers) stays in memory, and checkpoints make it durable.
+ *
+ * <p>The verdict on an entry depends only on the control state, never on blocks. A replay after a
+ * crash therefore reaches the same verdicts, although the blocks may be newer than the checkpoint.
  *
  * <pre>
  *   log ──apply──> verdict (control state only) ──> blocks in place ──> request id recorded
@@ -65,14 +70,34 @@ import org.slf4j.LoggerFactory;
  *                     then the slots dropped before S are freed     verdicts and writes the same
  * </pre>
  *
- * <p>{@link SlotEditor} has the slots, {@link DurableControl} what is on the disk, and {@link
- * Installer} fetches another replica's blocks.
+ * <p>A replica is in one of four states:
  *
- * <p>Locks, always taken in this order: {@code applying} (one entry, a capture, or the switches of
- * an install), that of {@link DurableControl}, the guard of a chunk index (where its blocks are), a
- * chunk's guard (its slot), {@code controlLock} (maps and lists; never held over disk access). The
- * control state changes only under both {@code applying} and {@code controlLock}, so either is
- * enough to read it.
+ * <ul>
+ *   <li><b>Applying</b> is the normal state.
+ *   <li><b>Out of space</b> begins when a committed entry finds no free slot. The replica applies
+ *       nothing until a restart or an install, and asks to be moved ({@link #needsMove}).
+ *   <li><b>Installing</b> begins with {@link #install}, which copies another replica's checkpoint.
+ *       The replica applies nothing. A durable mark keeps this state across failures and restarts,
+ *       until an install succeeds and the replica is applying again.
+ *   <li><b>Retired</b> begins with {@link #retire} or {@link #handOver}, and is final. The replica
+ *       persists nothing and serves no blocks.
+ * </ul>
+ *
+ * <p>{@link SlotEditor} manages the slots, {@link DurableControl} holds the control state that is
+ * on the disk, and {@link Installer} fetches another replica's blocks.
+ *
+ * <p>Locks are always taken in this order:
+ *
+ * <ol>
+ *   <li>{@code applying}, for one entry, a capture, or the start or end of an install
+ *   <li>the lock of {@link DurableControl}
+ *   <li>the guard of a chunk index, which protects where that index's blocks are
+ *   <li>the guard of a chunk, which protects its slot
+ *   <li>{@code controlLock}, which protects maps and lists and is never held during disk access
+ * </ol>
+ *
+ * <p>The control state changes only under both {@code applying} and {@code controlLock}, so either
+ * lock is enough to read it.
  */
 public final class CopysetStateMachine implements ReplicatedStateMachine<CommandReply> {
   private static final Logger LOG = LoggerFactory.getLogger(CopysetStateMachine.class);
@@ -95,29 +120,29 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   private final ControlImages images = new ControlImages();
   private ControlState control = new ControlState();
 
+  /** The position of the last applied entry. */
   private volatile LogPosition position;
 
-  /** An entry's effects can be seen before the position includes the entry. */
+  /**
+   * The index of the entry begun last. Its effects can be visible before {@link #position} moves.
+   */
   private volatile long begunIndex;
 
   private final AtomicLong installs = new AtomicLong();
 
-  /** As of position; nobody before the group's first entry. */
+  /** The membership as of {@link #position}. It is empty before the group's first entry. */
   private volatile Membership membership;
 
-  /**
-   * Why no entry is applied any more: there was no room for the one after position, or for an
-   * install.
-   */
+  /** Set while the replica is out of space: the next entry, or an install, found no free slot. */
   private volatile @Nullable KurveException noSpace;
 
-  private volatile boolean installRuns;
+  private volatile boolean installRunning;
   private volatile boolean hadLog;
 
   private volatile long leadingTerm;
 
   /**
-   * @param confirmed whether the MDS has confirmed this store; until then it does not vote
+   * @param confirmed whether the MDS has confirmed this store; until then the replica does not vote
    */
   public CopysetStateMachine(
       CopysetKey copyset,
@@ -169,7 +194,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       if (isInstalling() || at.index() <= position.index()) {
         return new CommandReply.NotServing();
       }
-      skipNothing();
+      requireSpace();
       installer.caughtUp();
       begunIndex = at.index();
       CommandReply reply = applyCommand(at, bytes);
@@ -204,7 +229,11 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     };
   }
 
-  /** If only this replica's memory is damaged, the other replicas apply the entry (rule 17). */
+  /**
+   * Applies an entry as reread from the log, after its payload failed its checksums. If only this
+   * replica's memory was damaged, the other replicas apply the entry, so this one must too (rule
+   * 17).
+   */
   private CommandReply applyLogged(LogPosition at, ByteBuffer logged) {
     CommandReply reply = applyCommand(at, logged);
     if (!(reply instanceof CommandReply.Done)) {
@@ -289,9 +318,9 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   /**
-   * The leader may have given its dropped slots back already, while here they wait for the next
-   * checkpoint, and the replay after a restart would come to the same point. So the checkpoint is
-   * taken now, as of the entry before this one.
+   * Frees this replica's dropped slots by taking a checkpoint now, as of the previous entry. The
+   * leader may have freed the same slots already, while here they still wait for a checkpoint. A
+   * restart would not help, because its replay would stop at the same entry.
    */
   private void releaseDropped() throws IOException {
     if (slots.hasDropped() && !membership.voters().isEmpty()) {
@@ -300,15 +329,15 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   /**
-   * Why this replica needs to be moved, or room: from then on it applies nothing, so that it says
-   * of nothing that it has it, and skips no entry. After a restart it tries again; an install is
-   * tried again by itself.
+   * Why this replica needs free space or a move to another disk; empty if it has space. A replica
+   * without space applies no entry, so it skips none and never reports data that it lacks. It
+   * retries the entry after a restart. A failed install is retried without a restart.
    */
   public Optional<String> needsMove() {
     return Optional.ofNullable(noSpace).map(KurveException::text);
   }
 
-  private void skipNothing() {
+  private void requireSpace() {
     KurveException why = noSpace;
     if (why != null) {
       throw why;
@@ -356,7 +385,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     applying.lock();
     try {
       if (!isInstalling() && at.index() > position.index()) {
-        skipNothing();
+        requireSpace();
         position = at;
         membership = members;
       }
@@ -367,7 +396,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   @Override
   public void appending(ByteBuffer bytes) {
-    // The log must not wait for a long question to the control state.
+    // Read-ahead is only a hint, so the log's thread skips it rather than wait for the lock.
     if (!(CommandCodec.read(bytes).orElse(null) instanceof Command.Write write)
         || !controlLock.tryLock()) {
       return;
@@ -424,7 +453,10 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     return tracksChanges() ? captured.lastChanges() : ControlImages.NO_LAST_CHANGES;
   }
 
-  /** Software that knows only format 1 could not read what lets an install skip chunks. */
+  /**
+   * Whether checkpoints store each chunk's last change, which lets an install skip chunks. Software
+   * that knows only format 1 can't read that field.
+   */
   private boolean tracksChanges() {
     return store.format() > ClusterFormat.FIRST;
   }
@@ -435,7 +467,9 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     }
   }
 
-  /** Its log had entries at the start: it has been there before, checkpoint or not. */
+  /**
+   * Notes that the log had entries at startup, so the replica is not new even without a checkpoint.
+   */
   public void markLogPresent() {
     hadLog = true;
   }
@@ -443,13 +477,13 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   @Override
   public Checkpoint install(ReplicaId source, Checkpoint wanted)
       throws IOException, InterruptedException {
-    installRuns = true;
-    // Asked before: what is released meanwhile is there for the next try.
-    boolean slotsToCome = writer.othersHaveDropped(copyset);
+    installRunning = true;
+    // Ask before the install starts: slots that are freed during it can serve the next attempt.
+    boolean othersWillFreeSlots = writer.othersHaveDropped(copyset);
     try {
       return installFrom(source, wanted);
     } catch (IOException e) {
-      if (e.getCause() instanceof NoFreeSlot && !slotsToCome) {
+      if (e.getCause() instanceof NoFreeSlot && !othersWillFreeSlots) {
         noSpace =
             new KurveException(
                 ErrorCode.NO_SPACE, String.valueOf(e.getMessage()), "delete volumes", e);
@@ -457,35 +491,38 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       throw e;
     } finally {
       comparisons.forgetAll();
-      installRuns = false;
+      installRunning = false;
     }
   }
 
   private Checkpoint installFrom(ReplicaId source, Checkpoint wanted)
       throws IOException, InterruptedException {
     List<Slot> own = beginInstall();
-    // One that has been there and had no chunk yet lacks only what came since.
+    // An existing replica that has no chunks yet still lacks only the recent changes.
     boolean isNew = own.isEmpty() && position.index() == 0 && !hadLog;
     CatchUp.Kind kind = isNew ? CatchUp.Kind.FULL : CatchUp.Kind.DELTA;
     Installer.Pass pass = installer.prepare(source, wanted.at(), withLayers(LayerCodec::stored));
     noSpace = null;
     installer.fetch(pass, kind);
-    CopysetControl whole = pass.control();
+    CopysetControl installed = pass.control();
     applying.lock();
     try {
-      durable.replace(whole);
-      restore(whole);
-      position = whole.at();
-      membership = whole.membership();
+      durable.replace(installed);
+      restore(installed);
+      position = installed.at();
+      membership = installed.membership();
       installs.incrementAndGet();
       durable.setInstalling(false);
     } finally {
       applying.unlock();
     }
-    return ControlImages.checkpoint(whole);
+    return ControlImages.checkpoint(installed);
   }
 
-  /** From here on nothing is applied, read or persisted but the mark; gives the slots in use. */
+  /**
+   * Marks the replica as installing, and returns the slots that it uses. From now on the replica
+   * applies nothing, serves no reads, and persists only the mark.
+   */
   private List<Slot> beginInstall() throws IOException {
     SlotEditor.Captured own =
         lock(
@@ -498,7 +535,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
               }
               return captured;
             });
-    // A reader must not take the places that it has found across the install.
+    // Wait for running reads: the block locations that they looked up are invalid after an install.
     indexGuards.awaitAll();
     installer.persistMark();
     slots.release(own);
@@ -512,23 +549,26 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   /**
-   * From now on nothing of it gets to the disk any more: it is to be removed. Nobody reads or
-   * repairs its blocks any more when this returns, for their slots can be another's soon.
+   * Prepares the replica for removal. It writes nothing more to the disk. When this method returns,
+   * all reads and repairs of its blocks have ended, because other replicas may soon reuse its
+   * slots.
    *
-   * @return false while an install is still to end, which it does soon; then to be called again
+   * @return false if an install is still running; the install ends soon, and the caller must call
+   *     this method again
    */
   public boolean retire() {
     installer.stop();
     durable.retire();
     guards.awaitAll();
-    return !installRuns;
+    return !installRunning;
   }
 
   /**
-   * The state as of the last entry applied, under another copyset's name; from then on this one
-   * persists nothing any more.
+   * Retires this replica, and returns its state as of the last applied entry under the key of the
+   * copyset that succeeds it.
    *
-   * @throws KurveException REFUSED when an install has begun: it has neither the old nor the new
+   * @throws KurveException REFUSED if an install has begun, because the replica then has neither
+   *     its old state nor the new one
    */
   public CopysetControl handOver(CopysetKey heir, Membership members) {
     if (!retire() || isInstalling()) {
@@ -550,7 +590,9 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     durable.requireNotRetired();
   }
 
-  /** All that it takes, also those that wait for the next checkpoint to become free. */
+  /**
+   * All slots that the replica occupies, including dropped slots that the next checkpoint frees.
+   */
   public Set<Slot> slots() {
     return slots.inUseOrDropped();
   }
@@ -578,12 +620,17 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     return Math.max(begunIndex, position.index());
   }
 
-  /** The installs since this replica's start. An install counts before its blocks can be read. */
+  /**
+   * The number of installs since this replica started. An install is counted before its blocks can
+   * be read.
+   */
   public long completedInstalls() {
     return installs.get();
   }
 
-  /** What applying the change now would say; empty when it would take effect. */
+  /**
+   * The reply that would refuse the change if it were applied now; empty if it would take effect.
+   */
   public Optional<CommandReply> verdict(BlockChange change) {
     return lock(controlLock, () -> control.verdict(change).or(() -> objection(change.address())));
   }
@@ -598,7 +645,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     return lock(controlLock, () -> control.verdict(command));
   }
 
-  /** The refusal that a read of this attachment gets; empty when it is granted. */
+  /** The reply that refuses this attachment's read; empty if the read is allowed. */
   public Optional<CommandReply> readVerdict(ChunkAddress address, AttachmentId attachment) {
     return lock(
         controlLock,
@@ -608,7 +655,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
                 : Optional.of(control.fenced(address.volume(), attachment)));
   }
 
-  /** What applying the change now would need; the slots are those that do not exist yet. */
+  /** What the change would need if it were applied now. Slots that already exist are left out. */
   public Demand demand(BlockChange change) {
     return demand(BlockEdit.of(change));
   }
@@ -637,15 +684,16 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   /**
-   * Asks the layers as of the last entry applied. The question must be short and change nothing.
+   * Runs a query on the layers as of the last applied entry. The query holds {@code controlLock},
+   * so it must be short and change nothing.
    */
   public <T> T withLayers(Function<Layers, T> question) {
     return lock(controlLock, () -> question.apply(control.layers()));
   }
 
-  /** As of the last entry applied. */
+  /** What this replica holds as of the last applied entry. */
   public CopysetContents contents() {
-    // The log can be ahead of the heartbeat that tells the store.
+    // The log can enable dense extents before a heartbeat raises the store's format.
     boolean dense = withLayers(Layers::isDense);
     int format =
         Math.max(store.format(), dense ? ClusterFormat.WITH_DENSE_EXTENTS : ClusterFormat.FIRST);
@@ -661,12 +709,12 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
                 format));
   }
 
-  /** Blocks as volumes show them, for reads. */
+  /** Access to blocks as volumes see them, for clients' reads. */
   public VolumeBlocks volumeBlocks() {
     return new VolumeBlocks(this, blocks(), indexGuards);
   }
 
-  /** Blocks by slot, for repairs and other replicas. */
+  /** Access to blocks by slot, for repairs and for other replicas. */
   public ChunkBlocks blocks() {
     return new ChunkBlocks(this, store, guards);
   }
@@ -679,12 +727,12 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     return comparisons;
   }
 
-  /** By chunk id. */
+  /** The slots in use, ordered by chunk id. */
   List<Slot> slotsInOrder() {
     return slots.inUse();
   }
 
-  /** Null when there is no such chunk; to be asked under the chunk's guard. */
+  /** The chunk's slot, or null if the chunk does not exist. The caller holds the chunk's guard. */
   @Nullable Slot slot(ChunkId chunk) {
     return slots.slot(chunk);
   }
@@ -693,12 +741,15 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     return durable.persisted();
   }
 
-  /** Held by who must see no entry applied meanwhile. */
+  /** No entry is applied while this lock is held. */
   Lock applyLock() {
     return applying;
   }
 
-  /** Equal on all replicas that have applied the same entries and are not installing. */
+  /**
+   * A digest of the control state and the block checksums. It is equal on all replicas that have
+   * applied the same entries and are not installing.
+   */
   public Digest128 digest() {
     applying.lock();
     try {
@@ -724,27 +775,28 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     }
   }
 
-  /** Makes data up to now and then a control state durable; blocks. */
+  /** The replica's access to the checkpoints of its disk. */
   @FunctionalInterface
   public interface ControlWriter {
+    /** Makes all data written so far durable, and then the control state. Blocks. */
     void persist(CopysetControl control) throws IOException;
 
     /**
-     * The other copysets of the disk give back the slots that they have dropped, until there is one
-     * for this copyset; blocks for some seconds at most.
+     * Makes the disk's other copysets free their dropped slots, until {@code source} yields a slot.
+     * Blocks for a few seconds at most.
      */
-    default Slot relieve(CopysetKey needy, SlotSource source)
+    default Slot relieve(CopysetKey copyset, SlotSource source)
         throws NoFreeSlot, InterruptedException {
       return source.take();
     }
 
-    /** Whether they will give slots back with their next checkpoints. */
-    default boolean othersHaveDropped(CopysetKey needy) {
+    /** Whether the disk's other copysets have dropped slots, which their next checkpoints free. */
+    default boolean othersHaveDropped(CopysetKey copyset) {
       return false;
     }
   }
 
-  /** Where a slot may come from. */
+  /** One attempt to allocate a slot. */
   @FunctionalInterface
   public interface SlotSource {
     Slot take() throws NoFreeSlot;
