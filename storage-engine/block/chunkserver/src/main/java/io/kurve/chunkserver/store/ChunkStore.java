@@ -31,7 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One disk: {@link StoreLayout} says where everything is.
+ * Stores the chunks of one disk in fixed-size slots, with a checksum for each block. It also stores
+ * the checkpoints of the disk's copysets. {@link StoreLayout} says where everything is.
+ *
+ * <p>Writes are not synced, because the WAL can repeat them. A checkpoint makes them durable:
  *
  * <pre>
  *   write, erase, allocate --> data, table, headers in the disk's cache; may be newer on the disk
@@ -43,17 +46,17 @@ import org.slf4j.LoggerFactory;
  *                              5 slots freed and not in the image are free
  * </pre>
  *
- * <p>A start goes by the newest durable checkpoint: the slots in it are in use, all others free,
- * whatever headers and tables say. What was allocated or freed later is in the WAL, whose replay
- * does it again. Between 4 and 5 no slot of the image before can have been given away, so that each
- * of the two images is right for as long as a start may choose it.
+ * <p>At startup, the newest durable checkpoint decides which slots are in use. All other slots are
+ * free, whatever their headers and checksums say. The replay of the WAL repeats later allocations
+ * and frees. No slot of the previous image is reused before step 5, so each of the two images stays
+ * valid for as long as a startup may choose it.
  *
- * <p>The disk belongs to the caller, who closes it after this.
+ * <p>The caller owns the disk, and closes it after closing this store.
  */
 public final class ChunkStore implements SlotStore, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChunkStore.class);
   private static final int CONTROL_WARNING_PERCENT = 50;
-  private static final int LOGGED_HEADERS = 100;
+  private static final int MAX_LOGGED_HEADERS = 100;
 
   private final Disk disk;
   private final FaultHandler faults;
@@ -67,16 +70,17 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   private final DirtySlots dirty = new DirtySlots();
   private final MetadataCopyStore copies = new MetadataCopyStore(this);
 
-  /** Changes only during the start. */
+  /** Changes only during startup. */
   private int damagedHeaders;
 
   /**
-   * Guards the areas and the two fields below it. Held over the I/O of a checkpoint, but not over
-   * the sync of all data. Data calls never take it, and allocate only on a full disk.
+   * Guards {@link #areas}, {@link #newest} and {@link #held}. It is held during the I/O of a
+   * checkpoint, but not during the sync of all data. Reads and writes never take it, and {@link
+   * #allocate} takes it only on a full disk.
    */
   private final ReentrantLock checkpointLock = new ReentrantLock();
 
-  /** Volatile for readers that don't hold the lock; never changed in place. */
+  /** The newest durable checkpoint. It is replaced, never modified, so readers need no lock. */
   private volatile ControlAreas.Stored newest;
 
   /** The numbers of the slots that the newest durable checkpoint names. */
@@ -93,14 +97,19 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   private volatile boolean closed;
 
-  /** What the process before left in the disk's cache may be all there is of it. */
+  /**
+   * Set after an unclean stop. The previous process may have left writes that are only in the
+   * disk's cache.
+   */
   private volatile boolean cacheIsInherited;
 
   /**
-   * Takes the store over: the raised generation is durable when this returns.
+   * Opens the store and takes ownership of it by raising its generation. The new generation is
+   * durable when this method returns.
    *
-   * @throws KurveException {@link ErrorCode#BAD_STORE} when it is damaged, truncated or newer;
-   *     {@link ErrorCode#REFUSED} when it belongs to another cluster. Nothing has been changed then
+   * @throws KurveException {@link ErrorCode#BAD_STORE} if the store is damaged, truncated or of a
+   *     newer format; {@link ErrorCode#REFUSED} if it belongs to another cluster. The disk is then
+   *     unchanged
    */
   public static ChunkStore open(Disk disk, ClusterId cluster, FaultHandler faults) {
     Superblocks superblocks = Superblocks.load(disk);
@@ -181,7 +190,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   private void repairHeader(Slot slot, String problem) throws IOException {
     damagedHeaders++;
-    if (damagedHeaders <= LOGGED_HEADERS) {
+    if (damagedHeaders <= MAX_LOGGED_HEADERS) {
       log.warn(
           "{}: the header of {} is damaged ({}); it is written again from the checkpoint",
           disk.name(),
@@ -199,7 +208,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return layout;
   }
 
-  /** Of this start. */
+  /** The generation that this process gave the store when it opened it. */
   public StoreGeneration generation() {
     return new StoreGeneration(superblocks.current().generation());
   }
@@ -208,7 +217,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return layout.wal();
   }
 
-  /** Headers of slots in use that this start found damaged and wrote again. */
+  /** How many slots in use had a damaged header at startup. Those headers were rewritten. */
   public int damagedHeaders() {
     return damagedHeaders;
   }
@@ -218,7 +227,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   }
 
   /**
-   * Durable on return. A number that is lower than the one remembered changes nothing.
+   * Durably records what the chunkserver has seen of the cluster. Each recorded number only rises.
    *
    * @throws KurveException {@link ErrorCode#REFUSED} when the store has another chunkserver id
    */
@@ -245,8 +254,8 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   }
 
   /**
-   * Makes software that does not know this format refuse the store. Durable on return; a lower
-   * format changes nothing.
+   * Durably raises the store's format, so that software that does not know the format refuses the
+   * store. A lower format changes nothing.
    */
   public void raiseFormat(int format) {
     superblockLock.lock();
@@ -263,8 +272,8 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   }
 
   /**
-   * Raises the superblock's sequence, which shows other machines that the store is in use (rule
-   * 59).
+   * Raises the superblock's sequence, which shows other machines that the store is in use. A
+   * recovery may claim only stores whose superblocks have stopped changing (rule 59).
    */
   public void markInUse() {
     superblockLock.lock();
@@ -290,7 +299,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return StoredCopy.in(newest.image());
   }
 
-  /** Zero if the store has no copy of the metadata. */
+  /** The revision of the store's copy of the metadata; zero if it has none. */
   public long metadataCopyRevision() {
     return metadataCopy().map(copy -> copy.header().revision()).orElse(0L);
   }
@@ -361,7 +370,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       throw new IllegalArgumentException(
           blocks.remaining() + " bytes and " + checksums.length + " checksums are not blocks");
     }
-    begin(slot, firstBlock, count);
+    requireBlocks(slot, firstBlock, count);
     try {
       disk.write(layout.blockOffset(slot.number(), firstBlock), blocks);
       table.write(slot, firstBlock, count, checksums);
@@ -386,7 +395,10 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     }
   }
 
-  /** Starts to write about so many dirty blocks back, on average. This makes nothing durable. */
+  /**
+   * Starts the write-back of dirty blocks, on average {@code blocks} for each call. This makes
+   * nothing durable.
+   */
   public void writeSomeBack(int blocks) {
     requireAlive();
     dirty.turn(blocks).forEach(this::writeDataBack);
@@ -406,12 +418,12 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   @Override
   public void lose(Slot slot, int block, int checksum) {
-    begin(slot, block, 1);
+    requireBlocks(slot, block, 1);
     try {
       if (checksum == 0) {
         table.lose(slot, block);
       } else {
-        // Not what the slot's last owner left there, whatever its checksum is.
+        // Overwrite what the slot's previous owner left here, which might match the checksum.
         disk.write(
             layout.blockOffset(slot.number(), block), ByteBuffer.allocate(Geometry.BLOCK_BYTES));
         table.write(slot, block, 1, new int[] {checksum});
@@ -423,7 +435,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   @Override
   public void erase(Slot slot, int firstBlock, int count) {
-    begin(slot, firstBlock, count);
+    requireBlocks(slot, firstBlock, count);
     try {
       table.erase(slot, firstBlock, count);
     } catch (IOException e) {
@@ -433,7 +445,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   @Override
   public BitSet read(Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums) {
-    begin(slot, firstBlock, count);
+    requireBlocks(slot, firstBlock, count);
     byte[] kinds = table.read(slot, firstBlock, count, checksums);
     BlockReader reader = new BlockReader(disk, layout, slot, firstBlock, target);
     return reader.read(kinds, count, checksums);
@@ -442,7 +454,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   @Override
   public boolean readIfCached(
       Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums) {
-    begin(slot, firstBlock, count);
+    requireBlocks(slot, firstBlock, count);
     byte[] kinds = table.readIfCached(slot, firstBlock, count, checksums);
     return kinds != null
         && new BlockReader(disk, layout, slot, firstBlock, target)
@@ -451,7 +463,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   @Override
   public BitSet checksums(Slot slot, int firstBlock, int count, int[] checksums) {
-    begin(slot, firstBlock, count);
+    requireBlocks(slot, firstBlock, count);
     byte[] kinds = table.read(slot, firstBlock, count, checksums);
     BitSet damaged = new BitSet();
     for (int n = 0; n < count; n++) {
@@ -468,11 +480,13 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return device.check(slot, firstBlock, count);
   }
 
-  /** A block whose entry is damaged counts as written: nobody may take it for absent. */
+  /**
+   * A block with a damaged checksum entry counts as written, so that it is never taken for a hole.
+   */
   @Override
   public BitSet written(Slot slot) {
     int count = Geometry.BLOCKS_PER_CHUNK;
-    begin(slot, 0, count);
+    requireBlocks(slot, 0, count);
     byte[] kinds = table.read(slot, 0, count, new int[count]);
     BitSet written = new BitSet(count);
     for (int n = 0; n < count; n++) {
@@ -483,7 +497,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return written;
   }
 
-  private void begin(Slot slot, int firstBlock, int count) {
+  private void requireBlocks(Slot slot, int firstBlock, int count) {
     requireAlive();
     if (firstBlock < 0 || count < 0 || firstBlock + count > Geometry.BLOCKS_PER_CHUNK) {
       throw new IllegalArgumentException(
@@ -514,7 +528,8 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
    */
   @Override
   public void checkpoint(List<CopysetControl> changed, Set<CopysetKey> removed) {
-    // The log can be ahead of the heartbeat, and older software would take layers for damage.
+    // The log can enable dense extents before a heartbeat raises the format. Older software would
+    // take their layers for damage, so raise the format first.
     if (changed.stream().anyMatch(control -> !control.layers().isEmpty())) {
       raiseFormat(ClusterFormat.WITH_DENSE_EXTENTS);
     }
@@ -534,7 +549,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       hold(changed, removed);
       newest = stored;
       if (!removed.isEmpty()) {
-        rename(changed);
+        rewriteHeaders(changed);
       }
       release(unheld(allocator.pending()));
     } finally {
@@ -542,8 +557,11 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     }
   }
 
-  /** Slots may have been those of a removed copyset; else the next start would mend them. */
-  private void rename(List<CopysetControl> owners) {
+  /**
+   * Rewrites the headers of the owners' slots, which may still name a removed copyset. Otherwise
+   * the next startup would report those headers as damaged.
+   */
+  private void rewriteHeaders(List<CopysetControl> owners) {
     try {
       for (CopysetControl owner : owners) {
         for (Slot slot : owner.slots()) {
@@ -555,7 +573,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     }
   }
 
-  /** Without a lock: it may take seconds. */
+  /** Runs without {@link #checkpointLock}, because the sync may take seconds. */
   private void syncData() {
     requireAlive();
     requireOwner();
@@ -599,7 +617,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return image;
   }
 
-  /** Moves {@link #held} from the newest checkpoint to the one with these changes. */
+  /** Updates {@link #held} from the newest checkpoint to the checkpoint that has these changes. */
   private void hold(List<CopysetControl> changed, Set<CopysetKey> removed) {
     Stream.concat(removed.stream(), changed.stream().map(CopysetControl::copyset))
         .flatMap(copyset -> Stream.ofNullable(newest.image().controls().get(copyset)))
@@ -613,7 +631,8 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   private void release(List<Slot> freed) {
     try {
-      // Before anybody can take the slot: its next header must not be overwritten by this one.
+      // Mark the header free before the slot can be allocated, or this write could overwrite the
+      // next owner's header.
       for (Slot slot : freed) {
         headers.write(slot, false);
       }
@@ -623,7 +642,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     allocator.release(freed);
   }
 
-  /** Writes what is left and marks the store as closed; after a fault, only forgets it. */
+  /** Syncs the disk and marks the store as closed cleanly. After a fault, it writes nothing. */
   @Override
   public void close() {
     checkpointLock.lock();
