@@ -39,7 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica: a jraft node and what stands around it.
+ * One replica's Raft log, implemented by a jraft node. This class connects the node to Kurve's
+ * shared WAL, transport and state machine. It also adds the checks that Kurve needs beyond jraft's:
+ * the lease for reads, limits on proposals, and the conditions under which a replica may vote.
  *
  * <pre>
  *  propose ---> node: ring ---> log thread ---> WalLogStorage ---> shared WAL (group commit)
@@ -50,13 +52,17 @@ import org.slf4j.LoggerFactory;
  *                 |                                  | committed by the majority
  *                 v                                  |
  *            ReplicaInbox (VoteGate) ---------------node
+ *
+ * <p>The replica reports one of five roles. Elections move it between FOLLOWER, CANDIDATE and
+ * LEADER. It is INSTALLING while it copies another replica's checkpoint. It is FAILED, for good, after
+ * an error or {@link #close}.
  * </pre>
  */
 final class JraftReplica<R> implements ReplicatedLog<R> {
-  /** A write of 1 MiB with room for its header; the WAL's frames hold twice as much. */
+  /** Fits a write of 1 MiB and its header. A WAL frame holds twice this limit. */
   private static final int MAX_COMMAND_BYTES = 2 << 20;
 
-  /** A learner that lacks fewer may become a voter: jraft looks once more. */
+  /** A learner that lacks fewer entries may become a voter. jraft then does its own check. */
   private static final int CAUGHT_UP_ENTRIES = 1000;
 
   private static final Logger logger = LoggerFactory.getLogger(JraftReplica.class);
@@ -120,7 +126,10 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     own.stoodAt(restored);
   }
 
-  /** Entries that this replica acknowledged are neither in its log nor in its state (rule 11). */
+  /**
+   * The error for a log that begins after the checkpoint. The entries in between are lost although
+   * this replica acknowledged them, so it must not start and vote (rule 11).
+   */
   private static KurveException lostCheckpoint(
       CopysetKey copyset, GroupLog log, Checkpoint restored) {
     return new KurveException(
@@ -173,7 +182,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
           name() + " can't start: its log and its checkpoint are inconsistent",
           "see the Raft messages earlier in the log; " + KurveException.GO_ON_WITHOUT_IT);
     }
-    // Never used, and its thread, one for each replica, wakes twice a second to find that out.
+    // Kurve never uses jraft's read service, whose thread wakes twice a second for each replica.
     ((ReadOnlyService) PrivateFields.QUORUM_READS.get(node)).shutdown();
     return new ReplicaInbox(this, node);
   }
@@ -205,7 +214,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     try {
       node.apply(new Task(command.slice(), proposal, expectedTerm));
     } catch (IllegalStateException | NullPointerException e) {
-      // What a node that shuts down throws; nothing was appended.
+      // A node that is shutting down throws these exceptions, and has appended nothing.
       if (!closed) {
         throw e;
       }
@@ -242,7 +251,10 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
         followers.standings(term(), lease, log));
   }
 
-  /** jraft limits a follower's commit index to its own log, which hides how far behind it is. */
+  /**
+   * Records the leader's commit index. jraft limits a follower's commit index to the follower's own
+   * log, which hides how far behind the follower is.
+   */
   void leaderCommitted(long index) {
     committedByLeader.accumulateAndGet(index, Math::max);
   }
@@ -275,7 +287,9 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
         : PeerNames.membership(configuration);
   }
 
-  /** jraft throws for a node that is not active. */
+  /**
+   * Reads an index from jraft, or returns 0 if the node is not active, because jraft then throws.
+   */
   private static long whileActive(LongSupplier index) {
     try {
       return index.getAsLong();
@@ -330,8 +344,9 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   }
 
   /**
-   * jraft installs a follower when the log does not reach back to where the other's ends. That of a
-   * leader that has taken no checkpoint lately does, and the follower takes nothing of it.
+   * Takes a checkpoint, so that jraft installs a follower that refuses entries until it is
+   * installed. jraft starts an install only if the leader's log no longer has the follower's next
+   * entry, and the checkpoint cuts the log.
    */
   private void installSoon(ReplicaId follower) {
     followers.lacksInstall(follower);
@@ -359,7 +374,8 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     }
     Transfer other = transfer.compareAndExchange(null, wanted);
     if (other != null) {
-      // Who stops waits for this, and must not go in the middle of the other one.
+      // A server that is stopping waits for this result, and must not exit during the other
+      // transfer.
       return other.end.thenAccept(leader -> {
         if (!leader.equals(target)) {
           throw refused("transfer", leader + " took over instead");
@@ -432,7 +448,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     endTransfer(refused("transfer", "the replica closed"));
   }
 
-  // What the parts around the node ask of it.
+  // ---- for the classes around the node
 
   String name() {
     return "replica " + context.self() + " of " + copyset;
@@ -442,16 +458,20 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     return closed;
   }
 
-  /** Only then may it acknowledge anything. */
+  /**
+   * Whether the store is confirmed and no install is unfinished. Only then may the replica
+   * acknowledge entries.
+   */
   boolean isWhole() {
     return stateMachine.mayVote() && !isInstalling();
   }
 
-  /** Whether it has to be installed, which may have broken off. */
+  /** Whether an install has begun and not completed. The install may have been interrupted. */
   boolean isInstalling() {
     return stateMachine.isInstalling();
   }
 
+  /** Whether this replica may stand for election. */
   boolean mayStand() {
     return mayGiveVotes() && isWhole();
   }
@@ -461,14 +481,16 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   }
 
   /**
-   * Whether the group knows it, and it has all that it ever acknowledged (rule 11): a checkpoint or
-   * an entry from before it was removed and made anew names it, too.
+   * Whether this replica may vote. The group must have named it as a member, its store must be
+   * confirmed, and its log must have every entry that it may ever have acknowledged (rule 11).
+   * Being named is not enough: if the replica was removed and created again, older checkpoints and
+   * entries name it too.
    */
   boolean mayGiveVotes() {
-    return own.isNamed() && hasWhatItOwes() && stateMachine.mayVote();
+    return own.isNamed() && hasAcknowledgedEntries() && stateMachine.mayVote();
   }
 
-  private boolean hasWhatItOwes() {
+  private boolean hasAcknowledgedEntries() {
     return lastEntry().isAsNewAs(log.owed());
   }
 
@@ -477,12 +499,15 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     return new LogPosition(log.term(last).orElse(0), last);
   }
 
-  /** Whether it votes, as far as this replica has heard. */
+  /** Whether the other replica is a voter in the membership that this replica knows. */
   boolean isVoter(ReplicaId other) {
     return membership().voters().contains(other);
   }
 
-  /** An entry of the log names the members; they count at once. */
+  /**
+   * Called for a log entry that changes the membership. The change takes effect before it is
+   * committed.
+   */
   private void configured(GroupConfiguration members) {
     lease.voters(members.voters(), members.oldVoters());
     own.configured(members);
@@ -500,12 +525,12 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     return context.admission();
   }
 
-  /** The durable one. */
+  /** The current term, as stored in the WAL. */
   long term() {
     return meta.getTerm();
   }
 
-  /** Makes at least this term durable; false when the log has no room for it. */
+  /** Durably raises the term to at least this one. Returns false if the WAL has no space for it. */
   boolean raise(long term) {
     return meta.raise(term);
   }
@@ -520,8 +545,8 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   }
 
   /**
-   * Whether the log has this entry, or has dropped it behind a checkpoint. An index alone says
-   * little: what a new leader replaces is durable until the log thread comes to cut it off.
+   * Whether the log holds this entry durably, or a checkpoint covers it. The term must match too:
+   * entries that a new leader replaces count as durable until the log thread truncates them.
    */
   boolean isDurable(LogPosition at) {
     return (durable.get() >= at.index() && log.term(at.index()).equals(OptionalLong.of(at.term())))
@@ -529,9 +554,9 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   }
 
   /**
-   * Passes jraft's own entries on to the state machine.
+   * Advances the state machine past jraft's internal entries, such as a new leader's first entry.
    *
-   * @param agreed up to here a leader's log is the same as jraft's
+   * @param agreed the position up to which this replica's log matches the leader's
    */
   void passOn(LogPosition agreed) {
     long upTo = Math.min(agreed.index(), whileActive(node::getLastAppliedLogIndex));
@@ -546,9 +571,12 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     leaveTerm(term);
   }
 
-  /** Makes jraft leave a term and start its election timer: by a vote that nobody gets. */
+  /**
+   * Makes jraft leave the term and start its election timer. It does so with a vote request for the
+   * next term, whose empty log ensures that the vote is refused.
+   */
   void leaveTerm(long term) {
-    RequestVoteRequest nobody =
+    RequestVoteRequest refusedRequest =
         RequestVoteRequest.newBuilder()
             .setGroupId(node.getGroupId())
             .setServerId(node.getServerId().toString())
@@ -558,13 +586,15 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
             .setLastLogTerm(0)
             .setPreVote(false)
             .build();
-    context.executors().tasks().execute(() -> node.handleRequestVoteRequest(nobody));
+    context.executors().tasks().execute(() -> node.handleRequestVoteRequest(refusedRequest));
   }
 
+  /** Called when this replica starts to lead. A pending transfer has then failed. */
   void leads() {
     endTransfer(refused("transfer", "the other replica did not take over in time"));
   }
 
+  /** Called when this replica starts to follow a leader, which decides a pending transfer. */
   void follows(ReplicaId leader) {
     Transfer wanted = transfer.get();
     if (wanted != null) {
