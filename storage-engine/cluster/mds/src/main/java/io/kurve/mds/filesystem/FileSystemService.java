@@ -40,7 +40,24 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The life of file systems: create, grow, delete, restore, purge. See {@link Phase}. */
+/**
+ * The MDS's service for shared file systems. It creates, grows, deletes, restores, recovers and
+ * purges them, and passes requests for snapshots, clones and upgrades to the classes that own
+ * those.
+ *
+ * <p>A file system is a record, a metadata volume, and either a data volume or a bucket. Each
+ * {@code decide} method checks a request and returns its changes, which are committed in one
+ * transaction. The requests here cause these transitions; {@link Phase} has the whole life cycle.
+ *
+ * <pre>
+ *   create    a new record, Creating
+ *   recover   a new record, Ready, for volumes that a recovery of the metadata has found
+ *   delete    Ready ─> Deleted, which is the recycle bin. A file system is purged at once if it is
+ *             Creating, has a retention of zero, or is a redundant clone
+ *   restore   Deleted ─> Ready
+ *   purge     Deleted ─> Emptying or Destroying; Retained while snapshots or clones need it
+ * </pre>
+ */
 public final class FileSystemService implements FileSystems {
   private final LeaderContext context;
   private final FileSystemTable table;
@@ -284,7 +301,7 @@ public final class FileSystemService implements FileSystems {
 
   private Decision<Boolean> decideCreate(
       String requestId, NewFileSystem wanted, Optional<WrappedKey> key) {
-    if (creations.isRecorded(requestId, wanted.name(), made -> matches(made, wanted))) {
+    if (creations.isRecorded(requestId, wanted.name(), existing -> matches(existing, wanted))) {
       return Decision.reply(true);
     }
     creations.requireFree(wanted.name());
@@ -340,19 +357,19 @@ public final class FileSystemService implements FileSystems {
     return new Decision<>(changes, () -> true);
   }
 
-  /** The file system may have grown since. */
-  private boolean matches(FileSystemRecord made, NewFileSystem wanted) {
-    return made.name().equals(wanted.name())
-        && made.quotaBytes() >= wanted.quotaBytes()
-        && made.origin().bucket().equals(wanted.bucket())
-        && volumes.poolOf(made.origin().metadataVolume()).equals(wanted.pool())
-        && made.origin().cacheMode() == wanted.cacheMode()
-        && made.origin().earlyReplies() == wanted.earlyReplies()
+  /** Whether a repeated create request describes this file system, which may have grown since. */
+  private boolean matches(FileSystemRecord existing, NewFileSystem wanted) {
+    return existing.name().equals(wanted.name())
+        && existing.quotaBytes() >= wanted.quotaBytes()
+        && existing.origin().bucket().equals(wanted.bucket())
+        && volumes.poolOf(existing.origin().metadataVolume()).equals(wanted.pool())
+        && existing.origin().cacheMode() == wanted.cacheMode()
+        && existing.origin().earlyReplies() == wanted.earlyReplies()
         && volumes
-            .keyOf(made.origin().metadataVolume())
+            .keyOf(existing.origin().metadataVolume())
             .map(WrappedKey::masterKey)
             .equals(wanted.masterKey())
-        && !(made.descent().cloned() && made.descent().replaced().isEmpty());
+        && !(existing.descent().cloned() && existing.descent().replaced().isEmpty());
   }
 
   private Decision<SharedFileSystem> decideResize(FileSystemRecord record, long quotaBytes) {
@@ -389,8 +406,9 @@ public final class FileSystemService implements FileSystems {
   }
 
   /**
-   * Whether a listed snapshot of another file system in use has all of this one's files (ADR 202).
-   * The caller has made sure that the report is fresh.
+   * Whether this file system is an unchanged clone of a listed snapshot, whose own file system is
+   * not deleted. The snapshot then has all of the clone's files, so the clone may skip the recycle
+   * bin (ADR 202). The caller has made sure that the metaserver's report is fresh.
    */
   private boolean isRedundantClone(FileSystemRecord record) {
     return bin.mayBeSkipped()
@@ -418,7 +436,10 @@ public final class FileSystemService implements FileSystems {
         .isPresent();
   }
 
-  /** It would bypass the recycle bin, as every file system that is CREATING does. */
+  /**
+   * Refuses to delete a file system during a rollback. The file system is then Creating, so it
+   * would bypass the recycle bin.
+   */
   private static void refuseUnfinishedRollback(FileSystemRecord record) {
     if (record.phase() instanceof Phase.Creating && !record.descent().replaced().isEmpty()) {
       throw new KurveException(
@@ -428,10 +449,11 @@ public final class FileSystemService implements FileSystems {
     }
   }
 
-  /** Empty when nothing changes. */
-  private Optional<FileSystemRecord> deleted(FileSystemRecord record, Optional<Duration> asked) {
+  /** The record after a delete request; empty if nothing changes. */
+  private Optional<FileSystemRecord> deleted(
+      FileSystemRecord record, Optional<Duration> requested) {
     Duration retention =
-        asked
+        requested
             .or(() -> record.origin().retention())
             .orElse(context.table(VolumeTable.class).policy().retention());
     return switch (record.phase()) {
@@ -441,13 +463,14 @@ public final class FileSystemService implements FileSystems {
               retention.isZero()
                   ? table.purging(record, false)
                   : record.in(new Phase.Deleted(bin.begin(retention))));
-      // A repeated request must not shorten the stay that the first one granted.
-      case Phase.Deleted _ -> asked.filter(Duration::isZero).map(_ -> table.purging(record, false));
+      // A repeated request must not shorten the retention of the first, unless it asks for zero.
+      case Phase.Deleted _ ->
+          requested.filter(Duration::isZero).map(_ -> table.purging(record, false));
       case Phase.Retained _, Phase.Emptying _, Phase.Destroying _ -> Optional.empty();
     };
   }
 
-  /** Empty when nothing changes. */
+  /** The record after a purge request; empty if nothing changes. */
   private Optional<FileSystemRecord> purged(FileSystemRecord record, boolean keepObjects) {
     return switch (record.phase()) {
       case Phase.Creating _, Phase.Ready _ ->
@@ -482,8 +505,8 @@ public final class FileSystemService implements FileSystems {
       return Decision.reply(views.describe(record));
     }
     requireFree(name);
-    FileSystemRecord back = record.with(name, record.quotaBytes()).in(new Phase.Ready());
-    return new Decision<>(List.of(new Change.Put(back)), () -> views.describe(back));
+    FileSystemRecord restored = record.with(name, record.quotaBytes()).in(new Phase.Ready());
+    return new Decision<>(List.of(new Change.Put(restored)), () -> views.describe(restored));
   }
 
   private void requireFree(String name) {
@@ -540,7 +563,10 @@ public final class FileSystemService implements FileSystems {
     return new Decision<>(changes, () -> views.describe(record));
   }
 
-  /** A data volume that was never written has left no trace, and is replaced. */
+  /**
+   * Adopts the recovered data volume. A volume that was never written left no trace on the disks,
+   * so a new one replaces it.
+   */
   private VolumeId recoverData(
       long fileSystem, BackingVolume copy, VolumeId metadata, List<Change> changes) {
     Optional<List<Change>> adopted = volumes.adopt(copy.id(), fileSystem, "data", copy.sizeBytes());
@@ -566,7 +592,10 @@ public final class FileSystemService implements FileSystems {
     return new Decision<>(changed.stream().<Change>map(Change.Put::new).toList(), () -> true);
   }
 
-  /** Empty: it was destroyed before, since ids are not given twice. */
+  /**
+   * The file system's record; empty if it was destroyed, because ids are never reused. Throws
+   * NOT_FOUND for an id that can't have been issued yet.
+   */
   private Optional<FileSystemRecord> known(long id) {
     if (id < 1 || id > context.table(ClusterTable.class).reservedThrough(IdKind.GENERAL)) {
       throw notFound(id);
