@@ -62,33 +62,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a metadata store usable that is an older copy.
+ * Brings the metadata store up to date after it was restored from an older copy. The copysets know
+ * what has happened since the copy was made, so the missing records are rebuilt from them. No
+ * volume is served until the recovery is done.
  *
  * <pre>
- *   recover    one transaction: counters above all that anybody has seen, and a record that it is
- *              not whole; a new term, above all others, begins
- *   members    each copyset has the members that its leader says; all copysets that there are have
- *              to be known before it goes on
- *   give up    copysets that have lost every replica, if that was accepted ({@link DeadCopysets})
- *   format     a copy from before the upgrade gets the format that the copysets already use
- *   fence      nobody has a volume: who was given room after the copy was made writes where this
- *              store does not know of, and can't be told from others
- *   compare    what copysets hold and the store lacks gets its records ({@link Comparison})
+ *   recover    one transaction raises the counters above all that the disks have seen, and records
+ *              that a recovery is running; a new term begins, above all earlier terms
+ *   give up    copysets that have lost every replica, if the user accepted that ({@link DeadCopysets})
+ *   members    each copyset's record gets the members that its leader reports; the recovery goes on
+ *              only when all copysets are known
+ *   format     a copy from before an upgrade gets the format that the copysets already use
+ *   pools      pools that the copy lacks get their records ({@link LostPools})
+ *   fence      all holders of volumes are fenced: one that was given segments after the copy was made
+ *              writes where the store has no record, and can't be told from the others
+ *   compare    data that the copysets hold and the store lacks gets its records ({@link Comparison})
  *   done       volumes are served
  * </pre>
  *
- * Each round does again whatever is not done, so it goes on after a change of the leader. What was
- * to be destroyed when the copy was made may have been had back since: the recycle bin is held
- * until somebody confirms it.
+ * <p>Each round repeats the steps that are not done, so a recovery survives a change of the MDS's
+ * leader. A volume that the copy shows as deleted may have been restored since. The recycle bin
+ * therefore destroys nothing until an administrator confirms it.
  */
 public final class Recovery {
   private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
-  private static final Duration LOOK = Duration.ofMillis(500);
+  private static final Duration ROUND_INTERVAL = Duration.ofMillis(500);
 
-  /** More than a disk can have seen that nobody has heard of: ids are seen with what uses them. */
-  private static final long MORE_IDS = 1_000_000;
+  /**
+   * The margin above the highest reported ids. It exceeds the ids that only a lost disk can have
+   * seen, because disks see ids as they are used.
+   */
+  private static final long ID_MARGIN = 1_000_000;
 
-  /** Well below the number of writes that any store takes in one transaction. */
+  /** Changes in one transaction, well below the limit of any metadata store. */
   static final int AT_ONCE = 50;
 
   private static final String WAIT =
@@ -114,11 +120,14 @@ public final class Recovery {
   private String remedy = WAIT;
   private boolean underWay;
 
-  /** Another round would fail in the same way, so it ends the recovery for this term. */
+  /**
+   * Set if the survey does not fit in the heap. Another round would fail too, so none runs in this
+   * term.
+   */
   private @Nullable KurveException tooLarge;
 
   /**
-   * @param newTerm gives the leadership back: the next term begins with what is stored then
+   * @param newTerm gives up the leadership, so that the next term starts from the stored records
    */
   public Recovery(
       LeaderContext context,
@@ -141,15 +150,15 @@ public final class Recovery {
     this.deadCopysets = new DeadCopysets(context, detector);
   }
 
-  /** Whenever the image has been read. */
+  /** Starts a round if a recovery is unfinished. Called each time the MDS has loaded its image. */
   public void resume() {
     if (!underWay && tooLarge == null && clusterTable.isRecovering()) {
       underWay = true;
-      context.background(round().whenComplete((_, failure) -> again(failure)));
+      context.background(round().whenComplete((_, failure) -> scheduleNextRound(failure)));
     }
   }
 
-  private void again(@Nullable Throwable failure) {
+  private void scheduleNextRound(@Nullable Throwable failure) {
     if (failure != null && LeaderContext.cause(failure) instanceof KurveException known) {
       waitsFor = tooLarge == null ? known.text() : "a larger heap: " + known.text();
       remedy = withoutQuorum().isEmpty() ? WAIT : DeadCopysets.REMEDY;
@@ -158,7 +167,7 @@ public final class Recovery {
         context
             .loop()
             .schedule(
-                LOOK,
+                ROUND_INTERVAL,
                 () -> {
                   underWay = false;
                   if (!context.gate().ended()) {
@@ -167,7 +176,7 @@ public final class Recovery {
                 });
   }
 
-  /** What holds it up; empty when nothing is to be recovered. */
+  /** What the recovery is waiting for; empty if no recovery is running. */
   public Optional<String> waitsFor() {
     return clusterTable.isRecovering() ? Optional.of(waitsFor) : Optional.empty();
   }
@@ -196,7 +205,7 @@ public final class Recovery {
         "");
   }
 
-  // ---- the order
+  // ---- starting a recovery
 
   /** See {@link io.kurve.core.metadata.ClusterRecovery}. */
   public CompletionStage<Progress> recover(Set<ChunkserverId> lost, boolean acceptLoss) {
@@ -224,7 +233,8 @@ public final class Recovery {
     }
     List<ChunkserverRecord> unheard =
         disks().filter(disk -> !behind.heardOf(disk.id()) && !detector.isForgotten(disk)).toList();
-    // The first heartbeat shows that the store is old; nobody is given up for being the second.
+    // The first heartbeat already shows that the store is old. Wait for the other disks, so that
+    // none is declared lost only because it reports later.
     if (unheard.stream().anyMatch(disk -> !detector.isOffline(disk.id()))) {
       throw notHeardYet();
     }
@@ -237,8 +247,10 @@ public final class Recovery {
               + " has not reported to this MDS and may have newer state than all other disks",
           "start its chunkserver, or declare the disk permanently lost with --lost");
     }
-    List<ChunkserverRecord> given = disks().filter(disk -> lost.contains(disk.id())).toList();
-    List<ChunkserverRecord> alive = given.stream().filter(d -> behind.heardOf(d.id())).toList();
+    List<ChunkserverRecord> declaredLost =
+        disks().filter(disk -> lost.contains(disk.id())).toList();
+    List<ChunkserverRecord> alive =
+        declaredLost.stream().filter(d -> behind.heardOf(d.id())).toList();
     if (!alive.isEmpty()) {
       throw new KurveException(
           ErrorCode.REFUSED,
@@ -256,7 +268,7 @@ public final class Recovery {
                 behind.highest(),
                 context.image(),
                 context.now(),
-                given.stream().map(disk -> disk.suspendedFor(GIVEN_UP)).toList(),
+                declaredLost.stream().map(disk -> disk.suspendedFor(GIVEN_UP)).toList(),
                 List.of())
             .stream()
             .<Change>map(Change.Put::new)
@@ -286,7 +298,7 @@ public final class Recovery {
    * The records that begin a recovery.
    *
    * @param lost the suspended records of the disks that are declared lost
-   * @param options of the MDS that permit a loss
+   * @param options the MDS's options that permitted a loss in this recovery
    */
   static List<StoredRecord> raise(
       Seen seen, Image image, Instant now, List<ChunkserverRecord> lost, List<String> options) {
@@ -299,20 +311,20 @@ public final class Recovery {
             .distinct()
             .toList();
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
-    long ids = seen.highestId() + MORE_IDS;
+    long ids = seen.highestId() + ID_MARGIN;
     LOG.warn("recovering the metadata store: raising all counters above {}", seen);
     List<StoredRecord> records = new ArrayList<>();
     records.add(RevisionsRecord.above(reached));
     records.add(new IdCounterRecord(IdKind.GENERAL, ids));
     records.add(
-        new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + MORE_IDS));
+        new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + ID_MARGIN));
     records.add(new RecoveryRecord(ids, now, false, findings));
     records.add(clock.heldAfterRecovery());
     records.addAll(lost);
     return records;
   }
 
-  // ---- what it takes
+  // ---- the rounds
 
   private CompletionStage<Void> round() {
     return context
@@ -331,26 +343,27 @@ public final class Recovery {
         });
   }
 
-  /** The result says whether changes may be left. */
+  /** Gives up dead copysets, or else corrects members. The result is true if changes may remain. */
   private Decision<Boolean> decideCopysets() {
     List<Change> dead = deadCopysets.giveUp(deadCopysets.accepted());
-    return dead.isEmpty() ? some(members()) : new Decision<>(dead, () -> true);
+    return dead.isEmpty() ? firstBatch(members()) : new Decision<>(dead, () -> true);
   }
 
   /**
-   * Copysets may have been created after the copy was made, also on disks that the copy does not
-   * know. Without their records their data would not be found, and a pool would be founded twice.
+   * Throws until all copysets are known. Some may have been created after the copy was made, even
+   * on disks that the copy does not list. Without their records, their data would not be found, and
+   * their pool would be bootstrapped twice.
    */
   private void requireAllCopysets() {
     Set<CopysetId> known = new TreeSet<>(topologyTable.copysets().keySet());
     known.addAll(removedCopysets());
     ClusterRecord cluster = clusterTable.cluster().orElseThrow();
-    boolean unfounded = known.size() < cluster.copysets();
+    boolean lacksCopysets = known.size() < cluster.copysets();
     List<ChunkserverRecord> silent =
         disks()
             .filter(disk ->
                 detector.report(disk.id()).isEmpty()
-                    && (unfounded || detector.isStarting(disk.id())))
+                    && (lacksCopysets || detector.isStarting(disk.id())))
             .toList();
     Optional<CopysetId> unknown =
         disks()
@@ -359,26 +372,29 @@ public final class Recovery {
             .map(report -> report.copyset().id())
             .filter(held -> !known.contains(held))
             .findFirst();
-    Optional<ReplicaId> stranger = detector.stranger();
+    Optional<ReplicaId> unregistered = detector.stranger();
     int missing = cluster.chunkservers() - topologyTable.chunkservers().size();
     if (unknown.isPresent()) {
       throw new KurveException(ErrorCode.UNAVAILABLE, "a leader of " + unknown.get(), "");
     } else if (!silent.isEmpty()) {
       throw new KurveException(ErrorCode.UNAVAILABLE, names(silent), "");
-    } else if (unfounded && missing > 0) {
+    } else if (lacksCopysets && missing > 0) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           Count.of(missing, "disk that is", "disks that are") + " not in the metadata store",
           "");
-    } else if (stranger.isPresent()) {
+    } else if (unregistered.isPresent()) {
       throw new KurveException(
-          ErrorCode.UNAVAILABLE, "the registration of " + stranger.get().chunkserver(), "");
+          ErrorCode.UNAVAILABLE, "the registration of " + unregistered.get().chunkserver(), "");
     } else if (!detector.hasListenedLongEnough()) {
       throw new KurveException(ErrorCode.UNAVAILABLE, "the chunkservers", "");
     }
   }
 
-  /** Afterwards a disk with replicas could no longer correct its pool (rule 54). */
+  /**
+   * Throws while the disks of one copyset name different pools. A disk may change its pool only
+   * while it holds no replica (rule 54), so the mistake could not be corrected after the recovery.
+   */
   private void requireOnePoolPerCopyset() {
     LostPools.disagreement(topologyTable, disk -> detector.report(disk.id()).isPresent())
         .ifPresent(disks -> {
@@ -397,8 +413,8 @@ public final class Recovery {
         .collect(Collectors.toSet());
   }
 
-  /** As many as a transaction takes; whether there are more. */
-  private static Decision<Boolean> some(List<Change> changes) {
+  /** Takes as many changes as fit in one transaction. The result is true if more remain. */
+  private static Decision<Boolean> firstBatch(List<Change> changes) {
     return new Decision<>(changes.stream().limit(AT_ONCE).toList(), () -> changes.size() > AT_ONCE);
   }
 
@@ -420,7 +436,10 @@ public final class Recovery {
     return changes;
   }
 
-  /** Its copyset has gone on without it: that holds whenever the copy was made. */
+  /**
+   * Whether the replica's copyset is gone or has a later generation. Such a tombstone is valid
+   * however old the copy is.
+   */
   private boolean isGivenUp(RetiredRecord replica) {
     CopysetRecord now = topologyTable.copysets().get(replica.copyset().id());
     return now == null || now.copyset().compareTo(replica.copyset()) > 0;
@@ -435,11 +454,12 @@ public final class Recovery {
     Membership members = Membership.ofVoters(report.membership().voters());
     CopysetRecord known = topologyTable.copysets().get(report.copyset().id());
     if (known != null && known.copyset().compareTo(report.copyset()) > 0) {
-      // It has gone on without this leader, which may be dead by now.
+      // The copyset has a later generation than this leader, which may be dead by now.
       return Optional.empty();
     }
     long epoch = known == null ? 0 : known.epoch();
-    // Whoever is founded now would be a second one beside it.
+    // Epoch 0 must be raised even if nothing else differs. Otherwise the MDS could bootstrap a
+    // second Raft group beside the existing one.
     if (known != null
         && epoch > 0
         && known.copyset().equals(report.copyset())
@@ -456,7 +476,7 @@ public final class Recovery {
                 epoch + 1)));
   }
 
-  /** What each copyset holds, asked one after the other. */
+  /** Asks the leader of each copyset, one at a time, what the copyset holds. */
   private CompletionStage<Survey> survey() {
     return survey(
         new ArrayDeque<>(topologyTable.copysets().values()),
@@ -516,7 +536,10 @@ public final class Recovery {
                 : fence(survey, admitted));
   }
 
-  /** A former holder may still read from a follower, although no leader admits it (rule D29). */
+  /**
+   * Waits until former holders have stopped reading from followers. A holder may do so for a moment
+   * after leaders refuse it, and a fence must outlast those reads (rule D29).
+   */
   private CompletionStage<Void> outlastLocalReads() {
     return clusterTable.format() < ClusterFormat.WITH_LOCAL_READS
         ? done()
@@ -526,16 +549,16 @@ public final class Recovery {
   private CompletionStage<Void> detach(Set<VolumeId> admitted) {
     return context
         .gate()
-        .write(() -> some(holders(admitted)))
+        .write(() -> firstBatch(detachments(admitted)))
         .thenCompose(left -> left ? detach(admitted) : done());
   }
 
-  private List<Change> holders(Collection<VolumeId> admitted) {
+  private List<Change> detachments(Collection<VolumeId> admitted) {
     Set<VolumeId> volumes = new TreeSet<>(volumeTable.volumes().keySet());
     volumes.addAll(admitted);
-    // The orchestrator may have moved a volume since, and would never take the old publication
-    // back;
-    // and a file system that was begun may have been used.
+    // Clear the publications: the orchestrator may have moved a volume since the copy, and would
+    // never withdraw the old one. Also clear the mark of an unfinished mkfs, because that file
+    // system may have been used since.
     Stream<Change> unpublished =
         attachmentTable.provisions().values().stream()
             .filter(known -> !known.publications().isEmpty() || known.fileSystemBegun())
@@ -551,7 +574,7 @@ public final class Recovery {
     return Stream.concat(unpublished, detached).toList();
   }
 
-  /** One volume at a time, because each can be admitted in thousands of copysets. */
+  /** Fences one volume at a time, because each can be admitted in thousands of copysets. */
   private CompletionStage<Void> fence(Survey survey, List<VolumeId> admitted) {
     CompletionStage<Void> fenced = done();
     for (VolumeId volume : admitted) {
@@ -568,7 +591,7 @@ public final class Recovery {
     }
     return context
         .gate()
-        .write(() -> some(RemappedSegments.unmapping(volumeTable, survey)))
+        .write(() -> firstBatch(RemappedSegments.unmapping(volumeTable, survey)))
         .thenCompose(left -> left ? unmapAndCompare(survey) : compare(survey));
   }
 
