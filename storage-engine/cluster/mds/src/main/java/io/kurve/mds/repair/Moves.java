@@ -39,35 +39,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries moves of replicas out.
+ * Moves replicas from one disk to another: to rebuild those of a lost disk, to drain a disk, or to
+ * balance the disks. {@link MovePlanner} chooses the moves. Once a second, this class begins new
+ * moves and advances each running move through these steps:
  *
  * <pre>
  *   begin    one transaction: the move's record, and the new replica among the copyset's learners,
- *            which promises its space
+ *            which reserves its space
  *   CREATE   the new disk makes an empty replica that gives no vote
  *   LEARN    the leader makes it a learner; it installs a checkpoint and follows the log
- *   SWAP     the leader changes {A B C} to {A B D} by a joint change. An only replica has nobody to
+ *   SWAP     the leader changes {A B C} to {A B D} by a joint change. A sole replica has no voter to
  *            hand the leadership to, so {A} becomes {A D} first
  *   end      one transaction: the voters, the move's record removed, a tombstone for the old replica
- *   BACK     instead, when the new disk is dead: the leader confirms {A B C}, and the end's tombstone
- *            is the new replica's
- *   purge    whenever the old disk is heard of, it is told to remove the replica; then the tombstone
- *            goes, too
+ *   BACK     from any step, when the new disk is dead: the leader confirms {A B C}, and the move ends
+ *            with a tombstone for the new replica. If D already votes, the move returns to SWAP
+ *   purge    when the tombstone's disk reports, it is told to remove the replica; then the tombstone
+ *            is removed too
  * </pre>
  *
- * <p>Each step is a command that can come twice, so a new leader of the MDS begins with the step
- * that the record names. No tombstone is written before the group itself has committed that the
- * replica is no member: what was heard of it may be old.
+ * <p>Each step is safe to repeat, so a new leader of the MDS resumes at the step that the record
+ * names. Heartbeats may be out of date, so a tombstone is written only after the Raft group itself
+ * has committed that the replica is not a member.
  */
 public final class Moves {
   private static final Logger LOG = LoggerFactory.getLogger(Moves.class);
-  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
 
-  /** It is the only thing here that is looked for although nothing has happened. */
-  private static final int LOOKS_TO_EVEN_OUT = 10;
+  /** Balance is checked on a timer, every so many rounds; all other work follows events. */
+  private static final int ROUNDS_PER_BALANCE_CHECK = 10;
 
-  /** Each takes up to three of a transaction's 128 writes. More begin with the next look. */
-  private static final int BEGUN_AT_ONCE = 40;
+  /**
+   * Each new move takes up to three of a transaction's 128 writes. More begin in the next round.
+   */
+  private static final int MAX_NEW_MOVES = 40;
 
   private final LeaderContext context;
   private final RepairTable repairTable;
@@ -78,21 +82,24 @@ public final class Moves {
   private final ChunkserverCommands commands;
   private final RepairPolicy policy;
   private final StopPermits permits;
+
+  /** The names of the tasks that are in progress. */
   private final Set<String> running = new TreeSet<>();
+
   private final Map<CopysetId, String> lastFailures = new TreeMap<>();
 
-  /** When this leader first saw a move at a step. */
+  /** When this leader of the MDS first saw each move at its current step. */
   private final Map<MoveRecord, Long> sinceNanos = new HashMap<>();
 
-  /** Disks that say that they live and take no replica, and when that was found out. */
-  private final Map<ChunkserverId, Long> deafSinceNanos = new TreeMap<>();
+  /** Disks that send heartbeats but did not start a new replica, and when that was noticed. */
+  private final Map<ChunkserverId, Long> stalledSinceNanos = new TreeMap<>();
 
   private MovePlanner.Plan plan = new MovePlanner.Plan(List.of(), 0, Set.of(), Map.of());
 
   private final RebuildProgress progress;
-  private boolean looking;
+  private boolean started;
   private final RestTimer rest;
-  private long looks;
+  private long rounds;
 
   public Moves(
       LeaderContext context,
@@ -115,20 +122,21 @@ public final class Moves {
     this.progress = new RebuildProgress(context.loop());
   }
 
-  /** Whenever the image has been read, also anew. */
+  /** Starts the rounds, unless they already run. Called each time the MDS has loaded its image. */
   public void resume() {
-    if (!looking) {
-      looking = true;
+    if (!started) {
+      started = true;
       look();
     }
   }
 
+  /** One round: plans and begins moves, advances the running ones, and cleans up old replicas. */
   private void look() {
     if (context.gate().ended()) {
       return;
     }
     if (detector.gathered() && behind.found().isEmpty()) {
-      looks++;
+      rounds++;
       progress.sample(
           topologyTable.chunkservers().keySet().stream()
               .flatMap(disk -> detector.report(disk).stream())
@@ -137,22 +145,24 @@ public final class Moves {
           context.loop().nanoTime(),
           topologyTable.copysets().isEmpty() || isRestless(),
           topologyTable.chunkservers().keySet());
-      plan = MovePlanner.plan(context.image(), new Heard(), free());
+      plan = MovePlanner.plan(context.image(), new Heard(), movesAllowed());
       if (plan.waiting() == 0) {
         progress.reset();
       }
       if (!plan.proposals().isEmpty()) {
-        alone("plan", this::begin);
+        runUnlessRunning("plan", this::begin);
       }
       sinceNanos.keySet().retainAll(repairTable.moves().values());
-      repairTable.moves().values().forEach(move -> alone(move.key(), () -> step(move)));
+      repairTable.moves().values().forEach(move -> runUnlessRunning(move.key(), () -> step(move)));
       topologyTable.copysets().values().forEach(this::dropStrayLearner);
       repairTable.retired().forEach(this::purgeIfHeard);
     }
-    var _ = context.loop().schedule(LOOK, this::look);
+    var _ = context.loop().schedule(ROUND_INTERVAL, this::look);
   }
 
-  /** Something is missing, has to go, or is about to be stopped. */
+  /**
+   * Whether a replica is down or must move, or a server may be stopped. Balancing waits meanwhile.
+   */
   private boolean isRestless() {
     return plan.waiting() > 0
         || !plan.stuck().isEmpty()
@@ -164,10 +174,10 @@ public final class Moves {
   }
 
   /** How many moves may begin now. */
-  private int free() {
+  private int movesAllowed() {
     int limit = repairTable.limits().moves();
     int most = limit == 0 ? policy.movesAtOnce() : Math.min(limit, policy.movesAtOnce());
-    return Math.clamp(most - activeMoves().size(), 0, BEGUN_AT_ONCE);
+    return Math.clamp(most - activeMoves().size(), 0, MAX_NEW_MOVES);
   }
 
   /** A move whose copyset has lost its majority waits, and must not hold up other moves. */
@@ -185,8 +195,10 @@ public final class Moves {
         > voters.size() / 2;
   }
 
-  /** One at a time of each name; what fails is tried again with the next look. */
-  private void alone(String name, Supplier<CompletionStage<?>> work) {
+  /**
+   * Runs the task unless one of the same name is in progress. The next round retries a failed task.
+   */
+  private void runUnlessRunning(String name, Supplier<CompletionStage<?>> work) {
     if (!running.add(name)) {
       return;
     }
@@ -201,7 +213,7 @@ public final class Moves {
         .write(() -> {
           List<Change> changes = new ArrayList<>();
           for (MovePlanner.Proposal proposal :
-              MovePlanner.plan(context.image(), new Heard(), free()).proposals()) {
+              MovePlanner.plan(context.image(), new Heard(), movesAllowed()).proposals()) {
             changes.addAll(beginning(proposal));
           }
           return new Decision<>(changes, () -> changes.size());
@@ -290,14 +302,14 @@ public final class Moves {
     return Membership.ofVoters(voters);
   }
 
-  // ---- the steps between
+  // ---- the steps of a move
 
   private CompletionStage<?> step(MoveRecord move) {
     CopysetRecord copyset = topologyTable.copysets().get(move.copyset());
     if (copyset == null) {
       return done();
     }
-    if (move.step() != MoveStep.BACK && shouldBeTakenBack(move, copyset)) {
+    if (move.step() != MoveStep.BACK && shouldRollBack(move, copyset)) {
       return put(move, MoveStep.BACK);
     }
     CompletionStage<Boolean> step =
@@ -342,7 +354,8 @@ public final class Moves {
   private CompletionStage<Void> promote(MoveRecord move, CopysetRecord copyset, Membership wanted) {
     return change(copyset, wanted)
         .exceptionallyCompose(_ ->
-            // The leader before may have died when the learner had given its place up.
+            // The previous leader may have died after removing the learner and before making it a
+            // voter. The replica must then become a learner again.
             isVoter(move.joining(), copyset)
                 ? change(copyset, wanted)
                 : change(copyset, copyset.membership()).thenCompose(_ -> change(copyset, wanted)));
@@ -358,11 +371,12 @@ public final class Moves {
   }
 
   /**
-   * By the leader's word: under load there are more entries between the reports of two disks, which
-   * are of two moments, than may be missing.
+   * Whether the new replica has caught up, according to its leader. Comparing the two disks'
+   * reports would not work: they are from different moments, and under load they differ by more
+   * entries than a learner may lack.
    */
   private boolean hasCaughtUp(MoveRecord move, CopysetRecord copyset) {
-    return isOnRecord(move.joining(), copyset)
+    return hasDurableIndex(move.joining(), copyset)
         && detector
             .report(move.joining(), move.copyset())
             .filter(learner -> !learner.installing() && learner.appliedIndex() > 0)
@@ -374,8 +388,11 @@ public final class Moves {
             .isPresent();
   }
 
-  /** From then on it is known for sure when the disk loses its memory (rule 11). */
-  private boolean isOnRecord(ReplicaId replica, CopysetRecord copyset) {
+  /**
+   * Whether the MDS has stored a durable index for the replica. Only then can the MDS detect that
+   * the disk has lost state, which must keep the replica from voting (rule 11).
+   */
+  private boolean hasDurableIndex(ReplicaId replica, CopysetRecord copyset) {
     return topologyTable
         .durable(replica.chunkserver())
         .filter(record -> record.durableIndexes().containsKey(copyset.copyset()))
@@ -390,7 +407,9 @@ public final class Moves {
         .isPresent();
   }
 
-  /** It may turn out that the joint change has happened: then there is no way back. */
+  /**
+   * Rolls the move back. If the joint change has already happened, the move must finish instead.
+   */
   private CompletionStage<Boolean> back(MoveRecord move, CopysetRecord copyset) {
     return change(copyset, before(copyset))
         .handle((_, failure) -> failure)
@@ -404,8 +423,11 @@ public final class Moves {
         });
   }
 
-  /** The new disk is dead, too, or its replica is: it would never catch up, and others wait. */
-  private boolean shouldBeTakenBack(MoveRecord move, CopysetRecord copyset) {
+  /**
+   * Whether the new disk or its replica is unusable, and the replica does not vote yet. Such a move
+   * would never finish, and would hold up other moves.
+   */
+  private boolean shouldRollBack(MoveRecord move, CopysetRecord copyset) {
     boolean usable =
         topologyTable
             .chunkserver(move.joining().chunkserver())
@@ -413,14 +435,17 @@ public final class Moves {
             .filter(disk -> !detector.isOutOfService(disk.replica(), move.copyset()))
             .isPresent();
     if (detector.leader(copyset).isEmpty()) {
-      sinceNanos.remove(move); // nobody could have given it anything
+      sinceNanos.remove(move); // Without a leader, the new replica could not have received data.
       return false;
     }
-    return (!usable || isDeaf(move)) && !isVoter(move.joining(), copyset);
+    return (!usable || isStalled(move)) && !isVoter(move.joining(), copyset);
   }
 
-  /** It beats, and after the time in which a dead disk is given up it still has nothing. */
-  private boolean isDeaf(MoveRecord move) {
+  /**
+   * Whether the new replica has still received nothing after the grace period of a dead disk. If
+   * so, its disk gets no new replicas for another grace period.
+   */
+  private boolean isStalled(MoveRecord move) {
     long now = context.loop().nanoTime();
     long since = sinceNanos.computeIfAbsent(move, _ -> now);
     boolean begun =
@@ -431,12 +456,12 @@ public final class Moves {
     if (begun || now - since < policy.grace().toNanos()) {
       return false;
     }
-    deafSinceNanos.put(move.joining().chunkserver(), now);
+    stalledSinceNanos.put(move.joining().chunkserver(), now);
     return true;
   }
 
-  private boolean wasDeafLately(ChunkserverRecord disk) {
-    Long since = deafSinceNanos.get(disk.id());
+  private boolean stalledLately(ChunkserverRecord disk) {
+    Long since = stalledSinceNanos.get(disk.id());
     return since != null && context.loop().nanoTime() - since < policy.grace().toNanos();
   }
 
@@ -450,9 +475,9 @@ public final class Moves {
                 : Decision.reply(false));
   }
 
-  // ---- what is left of old replicas
+  // ---- cleanup of old replicas
 
-  /** Of a move that was taken back. */
+  /** Removes a learner that a rolled-back move has left in the Raft group. */
   private void dropStrayLearner(CopysetRecord copyset) {
     boolean stray =
         !repairTable.moves().containsKey(copyset.copyset().id())
@@ -464,7 +489,7 @@ public final class Moves {
                 .filter(now -> !now.learners().isEmpty())
                 .isPresent();
     if (stray) {
-      alone(copyset.key(), () -> change(copyset, copyset.membership()));
+      runUnlessRunning(copyset.key(), () -> change(copyset, copyset.membership()));
     }
   }
 
@@ -475,7 +500,7 @@ public final class Moves {
     }
     if (detector.live(record.replica())
         && detector.report(record.replica().chunkserver()).isPresent()) {
-      alone(
+      runUnlessRunning(
           record.key(),
           () ->
               context
@@ -489,7 +514,10 @@ public final class Moves {
     }
   }
 
-  /** Until its copyset has gone on without it, it may be the only one that has all. */
+  /**
+   * Whether a replica of an earlier generation must be kept. Until the copyset's new generation has
+   * a leader, that replica may be the only complete copy.
+   */
   private boolean isNeeded(RetiredRecord retired) {
     CopysetKey old = retired.copyset();
     return Optional.ofNullable(topologyTable.copysets().get(old.id()))
@@ -512,26 +540,26 @@ public final class Moves {
                 : Decision.reply(false));
   }
 
-  // ---- for people
+  // ---- status
 
   /**
-   * @param progress of the replicas that have to go; empty when none has
+   * @param progress a description of the progress; empty if no replica has to move
    * @param pools the names of the pools that the progress is about
-   * @param stuck copysets one replica of which has to go and finds no disk, and why
+   * @param stuck the copysets with a replica that must move but has no target disk, with the reason
    */
   public record Outlook(
       Optional<String> progress, Set<String> pools, Map<CopysetId, String> stuck) {}
 
   /**
-   * As it is now, not as it was at the last look: who has just removed a disk and hears that all is
-   * well would remove the next.
+   * Plans afresh instead of using the last round's plan. Otherwise an administrator who has just
+   * removed a disk could be told that all is well, and remove the next one.
    */
   public Outlook outlook() {
-    MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), free());
+    MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), movesAllowed());
     if (detector.gathered()) {
       return new Outlook(progress(now.waiting()), now.pools(), now.stuck());
     }
-    // A new leader has not heard yet of the disks that they may go to.
+    // A new leader has not heard from all possible target disks yet, so no move counts as stuck.
     Set<String> pools = new TreeSet<>(now.pools());
     topologyTable.copysets().values().stream()
         .filter(copyset -> now.stuck().containsKey(copyset.copyset().id()))
@@ -540,7 +568,7 @@ public final class Moves {
   }
 
   public Rebuild rebuild() {
-    MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), free());
+    MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), movesAllowed());
     return progress.figures(
         now.waiting(),
         now.stuck().size(),
@@ -581,7 +609,9 @@ public final class Moves {
     return cause instanceof KurveException known ? known.text() : cause.toString();
   }
 
-  /** The disks as this leader of the MDS has heard of them. */
+  /**
+   * The planner's view of the disks, from the heartbeats that this leader of the MDS has received.
+   */
   private final class Heard implements MovePlanner.View {
     @Override
     public Optional<String> leave(ChunkserverRecord disk) {
@@ -604,7 +634,7 @@ public final class Moves {
       };
     }
 
-    /** For what is committed: the replica applies nothing more. */
+    /** Why the replica has no space for a committed entry. Such a replica applies nothing more. */
     @Override
     public Optional<String> outOfSpace(ReplicaId replica, CopysetId copyset) {
       return detector.report(replica.chunkserver()).stream()
@@ -616,7 +646,7 @@ public final class Moves {
 
     @Override
     public boolean atRest() {
-      return looks % LOOKS_TO_EVEN_OUT == 0 && rest.isOver(context.loop().nanoTime());
+      return rounds % ROUNDS_PER_BALANCE_CHECK == 0 && rest.isOver(context.loop().nanoTime());
     }
 
     private boolean isDrained(ChunkserverRecord disk) {
@@ -627,7 +657,7 @@ public final class Moves {
     public boolean takes(ChunkserverRecord disk) {
       return detector.state(disk) == DiskState.ONLINE
           && detector.beats(disk.replica())
-          && !wasDeafLately(disk)
+          && !stalledLately(disk)
           && !isDrained(disk);
     }
 
