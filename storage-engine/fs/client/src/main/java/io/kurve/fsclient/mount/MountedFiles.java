@@ -54,7 +54,17 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Routes the kernel's requests to the parts of a mount, and orders changes behind pending data. */
+/**
+ * The file operations of one mount of a shared file system. This class routes each request of the
+ * kernel to the part of the mount that serves it, and records the request's metrics and trace.
+ *
+ * <p>Written data is <em>pending</em> until the mount has committed it to the metaserver. Changes
+ * that must not overtake that data, such as a rename, a truncation or a punched hole, wait for it
+ * here. To <em>drain</em> a file is to wait until its pending data is committed.
+ *
+ * <p>The methods whose names end in {@code AtOnce} are fast paths. They decline a request that
+ * would have to wait for the metaserver, and the caller then uses the ordinary method.
+ */
 final class MountedFiles implements FileOperations {
   private static final Logger LOG = LoggerFactory.getLogger(MountedFiles.class);
 
@@ -94,7 +104,7 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public Attributes lookup(long parent, ByteString name) {
-    return call("lookup", () -> attributesOf(ofDirectory(find(parent, name))));
+    return call("lookup", () -> attributesOf(staleAsMissing(find(parent, name))));
   }
 
   @Override
@@ -102,7 +112,9 @@ final class MountedFiles implements FileOperations {
     return findLeased(parent, name).map(found -> call("lookup", () -> attributesOf(found)));
   }
 
-  /** The reply may have an errno. */
+  /**
+   * Looks up a name under a lease, or else at the metaserver. The caller checks the reply's errno.
+   */
   private FileReply find(long parent, ByteString name) {
     Lookup.Builder lookup = Lookup.newBuilder().setParent(parent).setName(name);
     return findLeased(parent, name)
@@ -210,7 +222,7 @@ final class MountedFiles implements FileOperations {
 
   private DirectoryPage fetch(ReadDirectory page) {
     FileReply reply = mount.session().call(request().setReadDirectory(page));
-    return ErrnoException.check(ofDirectory(reply)).getDirectory();
+    return ErrnoException.check(staleAsMissing(reply)).getDirectory();
   }
 
   @Override
@@ -284,7 +296,9 @@ final class MountedFiles implements FileOperations {
   @Override
   public void fallocate(long request, Fallocate change) {
     boolean punches = change.getMode() == FallocateModes.PUNCH_HOLE;
-    // An older metaserver accepts every mode (F21). With KEEP_SIZE it only tests the quota.
+    // Only punching a hole is supported. A mount must not rely on a feature that the metaserver may
+    // lack (rule F21), and an older metaserver accepts every mode. So other modes are sent as
+    // KEEP_SIZE, which only tests the quota.
     Fallocate sent =
         punches ? change : change.toBuilder().setMode(FallocateModes.KEEP_SIZE).build();
     onFile(
@@ -322,7 +336,8 @@ final class MountedFiles implements FileOperations {
 
   private FileReply makeFile(long request, Make make) {
     FileReply reply = changeNames(request, request().setMake(make));
-    // From an older metaserver (F21). Programs then make a named file.
+    // A metaserver without unnamed files answers ENOENT. The mount must then fall back (rule F21):
+    // EOPNOTSUPP makes programs create a named file instead.
     if (make.getUnnamed() && reply.getErrno() == Errno.ENOENT.number()) {
       throw new ErrnoException(Errno.EOPNOTSUPP);
     }
@@ -363,7 +378,8 @@ final class MountedFiles implements FileOperations {
         file -> {
           int written = writes.write(request, file, handle, offset, data, Posix.appends(flags));
           meter.written(written);
-          // The kernel sends FSYNC after the last part of a cached write.
+          // An append that may continue needs no sync yet: the kernel sends FSYNC after the last
+          // part of a cached write.
           if (Posix.syncs(flags)
               && !(Posix.appends(flags) && writes.mayContinue(handle, offset, written))) {
             sync(file, handle);
@@ -437,7 +453,10 @@ final class MountedFiles implements FileOperations {
     }
   }
 
-  /** The caller holds the ledger. */
+  /**
+   * Whether the file has pending data or locks, which a close may wait for. The caller holds the
+   * ledger's monitor.
+   */
   private boolean closingMayWait(long inode) {
     return inodes.test(inode, file -> !file.pending.isEmpty())
         || !mount.ledger().state().lockOwners(inode).isEmpty();
@@ -500,6 +519,7 @@ final class MountedFiles implements FileOperations {
     mount.session().forgetInheritedRequests();
   }
 
+  /** Ends the delay with which the mount shows the kernel a new mtime of a file that it writes. */
   private void showTrueMtime(long inode) {
     synchronized (mount.ledger()) {
       FileState file = inodes.pin(inode);
@@ -509,7 +529,7 @@ final class MountedFiles implements FileOperations {
   }
 
   private void sync(FileState file, long handle) {
-    // The kernel sends no FSYNC between the parts of a write.
+    // The kernel sends no FSYNC between the parts of a write, so no further part will arrive.
     uploads.stopAwaitingRest(file);
     switch (mount.settings().mode()) {
       case THROUGH -> uploads.drain(file);
@@ -519,7 +539,10 @@ final class MountedFiles implements FileOperations {
     checkEarlierWrites(handle);
   }
 
-  /** A commit that has failed in the background fails every later sync of the handle (F9). */
+  /**
+   * Throws if a commit has failed in the background. Such a failure must fail every later sync of
+   * the handles that were open (rule F9).
+   */
   private void checkEarlierWrites(long handle) {
     handles.find(handle).ifPresent(open -> ErrnoException.check(open.getErrno()));
   }
@@ -533,7 +556,10 @@ final class MountedFiles implements FileOperations {
         });
   }
 
-  /** The name may be gone because this is a resent rename; the rename itself tells. */
+  /**
+   * Drains the file with this name. A missing name is no error here: the kernel may have resent a
+   * rename that is already done, and the rename itself reports the outcome.
+   */
   private void drain(long parent, ByteString name) {
     if (!uploads.isIdle()) {
       FileReply found = find(parent, name);
@@ -556,7 +582,10 @@ final class MountedFiles implements FileOperations {
     }
   }
 
-  /** No earlier write may be committed into a hole that is punched (F13). */
+  /**
+   * Drains the file, and then sends the change. Otherwise an earlier write could be committed into
+   * a punched hole, whose old bytes must never return (rule F13).
+   */
   private Attributes changeAfterWrites(long request, FileState file, FileRequest.Builder change) {
     file.writer.lock();
     try {
@@ -567,18 +596,25 @@ final class MountedFiles implements FileOperations {
     }
   }
 
+  /**
+   * Sends a make, link, remove or rename. If the reply does not list the changed inodes, any cached
+   * attributes may be stale.
+   */
   private FileReply changeNames(long request, FileRequest.Builder change) {
     return inodes.learnFrom(() -> {
       FileReply reply = handles.holdingPosition(() -> mount.session().change(request, change));
       if (reply.getErrno() == 0 && reply.getChangedCount() == 0) {
         inodes.forgetAllAttributes();
       }
-      return ofDirectory(reply);
+      return staleAsMissing(reply);
     });
   }
 
-  /** A removed directory has no names, whether or not the metaserver has deleted its inode yet. */
-  private static FileReply ofDirectory(FileReply reply) {
+  /**
+   * Turns ESTALE from a directory into ENOENT. A removed directory has no names, whether or not the
+   * metaserver has deleted its inode yet.
+   */
+  private static FileReply staleAsMissing(FileReply reply) {
     return reply.getErrno() == Errno.ESTALE.number()
         ? reply.toBuilder().setErrno(Errno.ENOENT.number()).build()
         : reply;
@@ -663,7 +699,8 @@ final class MountedFiles implements FileOperations {
     try {
       return span.within(work::get);
     } catch (RuntimeException e) {
-      // Other error numbers, such as that of a missing file, are answers.
+      // Only EIO and unexpected exceptions are failures. An errno such as ENOENT is a normal
+      // answer.
       if (!(e instanceof ErrnoException refusal) || refusal.errno() == Errno.EIO.number()) {
         failure = Optional.of(e.toString());
       }
