@@ -46,12 +46,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps that bring a playground up and down. Each can be repeated after a crash at any point.
+ * Starts, stops and inspects a playground: a whole cluster whose servers run as processes on one
+ * machine, with their data in one folder. It also attaches volumes to the playground's volume
+ * hosts.
+ *
+ * <p>A command can be interrupted at any point, so each step checks what already exists and is safe
+ * to repeat.
  */
 public final class Playground {
   public static final String VOLUME = "demo";
 
-  /** Of three replicas. */
+  /** The majority of a copyset's three replicas. */
   private static final int MAJORITY = 2;
 
   private static final Set<ErrorCode> BUSY =
@@ -59,7 +64,9 @@ public final class Playground {
 
   private static final Duration HEALTHY_LIMIT = Duration.ofSeconds(60);
 
-  /** Why a cluster is degraded in its first seconds; what else there is may last for days. */
+  /**
+   * The health reasons that a cluster shows in its first seconds. Other reasons may last for days.
+   */
   private static final Set<String> STARTING =
       Set.of(
           "POOL_NEEDS_DISKS",
@@ -72,15 +79,15 @@ public final class Playground {
 
   private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
 
-  /** Whoever takes a volume away by force does not wait for its host longer than that. */
-  private static final Duration HANGS_AFTER = Duration.ofSeconds(5);
+  /** How long a forced detach, or the status, waits for a volume host before skipping it. */
+  private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(5);
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Its keeper starts it again at once. */
+  /** How long to wait for a keeper to restart its volume host, which it does at once. */
   private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A cache of some GB on a slow disk takes that long. */
+  /** Writing out a page cache of several GB can take this long on a slow disk. */
   private static final Duration WRITE_OUT_TIMEOUT = Duration.ofMinutes(5);
 
   private final Layout layout;
@@ -103,7 +110,7 @@ public final class Playground {
   }
 
   /**
-   * The arguments of an MDS that name a playground's metadata store and its cluster.
+   * The command-line arguments that give an MDS this playground's metadata store and cluster id.
    *
    * @throws KurveException NOT_FOUND when there is no playground
    */
@@ -128,22 +135,22 @@ public final class Playground {
   }
 
   /**
-   * @param missing why a chunkserver without which all goes on did not start
+   * @param missing why chunkservers failed to start, if the playground came up without them
    */
   public record Up(PlaygroundStatus status, Optional<KurveException> missing) {}
 
   /**
-   * Starts what does not run, makes and attaches what is missing.
+   * Starts the servers that are not running, and creates and attaches whatever is missing.
    *
-   * @param tls empty: as before
+   * @param tls the TLS setting to switch to; empty keeps the current one
    */
   public Up up(Optional<TlsSetting> tls) throws IOException, InterruptedException {
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
-      return upAlone(tls);
+      return upLocked(tls);
     }
   }
 
-  private Up upAlone(Optional<TlsSetting> tls) throws IOException, InterruptedException {
+  private Up upLocked(Optional<TlsSetting> tls) throws IOException, InterruptedException {
     roles.all().forEach(spec -> servers.process(spec).refuseOthers());
     servers.refuseBusyPorts();
     PlaygroundMaker.complete(layout, settings);
@@ -159,7 +166,8 @@ public final class Playground {
     rememberBootstrap();
     createPools();
     formatDisks();
-    // All that is dead before waiting for any: one that hangs must not keep the others away.
+    // Start all these servers before waiting for any, so that one that hangs does not block the
+    // rest.
     Starting chunkservers = servers.start(roles.chunkservers());
     Starting hosts = servers.startHosts();
     Starting metaserver = servers.start(List.of(roles.metaserver()));
@@ -187,7 +195,7 @@ public final class Playground {
     return new Up(status(), failures.isEmpty() ? Optional.empty() : Optional.of(joined(failures)));
   }
 
-  /** One line for all, with the first one's code and cure. */
+  /** Combines the failures into one, with the code and remedy of the first. */
   private static KurveException joined(List<KurveException> failures) {
     KurveException first = failures.getFirst();
     return new KurveException(
@@ -203,7 +211,7 @@ public final class Playground {
     }
   }
 
-  /** Only while the playground is new: its user may remove a pool later. */
+  /** Creates the pools only in a new playground, because the user may remove a pool later. */
   private void createPools() throws InterruptedException {
     if (Files.exists(layout.attachments())) {
       return;
@@ -223,7 +231,10 @@ public final class Playground {
     }
   }
 
-  /** The MDS refuses until it has imported the copy, and the surviving replicas have reported. */
+  /**
+   * Recovers the copysets that have lost their majority. The call is retried, because the MDS
+   * refuses it until the copy of the metadata is imported and the surviving replicas have reported.
+   */
   private void recoverCopysets() throws InterruptedException {
     Set<CopysetId> copysets = PlaygroundRecovery.withoutMajority(layout);
     if (copysets.isEmpty()) {
@@ -250,7 +261,9 @@ public final class Playground {
   }
 
   /**
-   * @param failures of chunkservers: without them it is not going to be better than degraded
+   * Waits until the cluster is healthy, or is degraded in a way that waiting is unlikely to fix.
+   *
+   * @param failures the errors of chunkservers that did not start; with any, degraded is accepted
    */
   private void awaitHealth(List<KurveException> failures) throws InterruptedException {
     progress.accept("waiting for the copysets ...");
@@ -286,18 +299,19 @@ public final class Playground {
   }
 
   /**
-   * Asks again while a server is too busy to answer, as on a machine that starts all of them at
-   * once. For questions, and for requests that have an id.
+   * Retries a call while the server is too busy to answer, which happens when one machine starts
+   * all servers at once. The call must be a query, or a request with an id that makes it safe to
+   * repeat.
    */
-  static <T> T untilAnswered(Supplier<T> question, Instant end) throws InterruptedException {
-    return untilAnswered(question, end, BUSY);
+  static <T> T untilAnswered(Supplier<T> query, Instant end) throws InterruptedException {
+    return untilAnswered(query, end, BUSY);
   }
 
-  private static <T> T untilAnswered(Supplier<T> question, Instant end, Set<ErrorCode> temporary)
+  private static <T> T untilAnswered(Supplier<T> query, Instant end, Set<ErrorCode> temporary)
       throws InterruptedException {
     while (true) {
       try {
-        return question.get();
+        return query.get();
       } catch (KurveException e) {
         if (!temporary.contains(e.code()) || Instant.now().isAfter(end)) {
           throw e;
@@ -307,19 +321,19 @@ public final class Playground {
     }
   }
 
-  /** Whether waiting makes it better. */
+  /** Whether any of the reasons is one that passes soon after a start. */
   static boolean isStarting(List<Reason> reasons) {
     return reasons.stream().map(Reason::code).anyMatch(STARTING::contains);
   }
 
-  /** What a playground that is up has of trouble. */
+  /** Formats a health problem of a running playground for the user. */
   static String oneLine(Reason reason) {
     return "not healthy: " + reason.code() + ": " + reason.text() + " — " + reason.cure();
   }
 
   private void createVolume() throws IOException, InterruptedException {
     Instant end = Instant.now().plus(HEALTHY_LIMIT);
-    boolean there =
+    boolean exists =
         untilAnswered(() -> call("the MDS", cluster().volumes().list()), end).stream()
             .map(VolumeUse::volume)
             .anyMatch(
@@ -327,7 +341,7 @@ public final class Playground {
     if (Files.exists(layout.attachments())) {
       return;
     }
-    if (there) { // made by a command that did not live to note where it belongs
+    if (exists) { // An interrupted command created the volume, but did not record its host.
       attachments.put(VOLUME, roles.hosts().getFirst().name());
       return;
     }
@@ -366,7 +380,10 @@ public final class Playground {
   }
 
   /**
-   * @param takeOver from every other host, however alive
+   * Attaches the volume to a volume host, and records the host so that {@link #up} attaches it
+   * again.
+   *
+   * @param takeOver whether to take the volume from all other hosts, even from live ones
    */
   public AttachedDevice attach(String volume, String host, boolean takeOver) throws IOException {
     Roles.Spec spec = servers.requireHost(host);
@@ -383,14 +400,17 @@ public final class Playground {
                 volume,
                 held -> !held.host().equals(host),
                 progress,
-                losers -> attachOn(volume, host, losers))
+                displaced -> attachOn(volume, host, displaced))
             : attachOn(volume, host, Set.of());
-    remember(volume, host);
+    recordHost(volume, host);
     return device;
   }
 
-  /** An earlier host stays in the record only if this attachment has not displaced it. */
-  private void remember(String volume, String host) throws IOException {
+  /**
+   * Records the volume's host. An earlier host stays in the record only if its attachment is still
+   * open.
+   */
+  private void recordHost(String volume, String host) throws IOException {
     Set<String> others = Attachments.hostsOf(attachments.read().getOrDefault(volume, ""));
     others.remove(host);
     attachments.put(volume, host);
@@ -405,27 +425,28 @@ public final class Playground {
   }
 
   /**
-   * The host itself says that the volume is attached, and by whom. If that is a host of its own
-   * name, it is a dead predecessor's: this one does one operation on a volume at a time, and has no
-   * such attachment.
+   * Attaches the volume. If the host answers that the volume is attached elsewhere, fences any
+   * attachment under the host's own name and tries again. Such an attachment belongs to a dead
+   * predecessor: the host runs one operation on a volume at a time, and does not have that
+   * attachment.
    */
-  private AttachedDevice attachOn(String volume, String host, Set<AttachmentId> losers) {
+  private AttachedDevice attachOn(String volume, String host, Set<AttachmentId> displaced) {
     try {
-      return call(host, host(host).attach(volume, losers));
+      return call(host, host(host).attach(volume, displaced));
     } catch (KurveException e) {
       if (e.code() != ErrorCode.ATTACHED_ELSEWHERE
           || !Fencing.fence(
               cluster().volumes(), volume, held -> held.host().equals(host), progress)) {
         throw e;
       }
-      return call(host, host(host).attach(volume, losers));
+      return call(host, host(host).attach(volume, displaced));
     }
   }
 
   /**
-   * @param only the host to detach from, if several may have the volume
-   * @param force turns a stall into errors; when no living host of this playground has it, takes it
-   *     away from whoever the cluster says has it
+   * @param only the host to detach from, for a volume that several hosts may have attached
+   * @param force whether to fail stalled I/O instead of waiting. If no running host of this
+   *     playground has the volume, also fences the holders that the MDS lists
    */
   public void detach(String volume, Optional<String> only, boolean force) throws IOException {
     Predicate<String> chosen = name -> only.map(name::equals).orElse(true);
@@ -452,7 +473,7 @@ public final class Playground {
     }
   }
 
-  /** Lets every device of a volume take over its new size. */
+  /** Grows every device of the volume to the volume's new size. */
   public void growDevices(String volume) {
     for (String holder : holders(volume, false).keySet()) {
       AttachedDevice device = call(holder, host(holder).resize(volume));
@@ -461,22 +482,24 @@ public final class Playground {
   }
 
   /**
-   * Which living hosts have a device of the volume.
+   * The volume's devices on the running hosts, by host name.
    *
-   * @param passOver those that don't answer
+   * @param skipUnresponsive whether to skip a host that does not answer, instead of failing
    */
-  private Map<String, AttachedDevice> holders(String volume, boolean passOver) {
+  private Map<String, AttachedDevice> holders(String volume, boolean skipUnresponsive) {
     Map<String, AttachedDevice> holders = new LinkedHashMap<>();
     for (Roles.Spec spec : roles.hosts()) {
       if (servers.process(spec).find().isPresent()) {
         try {
           Connections.await(
-                  host(spec.name()).list(), passOver ? HANGS_AFTER : CALL_LIMIT, spec.name())
+                  host(spec.name()).list(),
+                  skipUnresponsive ? UNRESPONSIVE_AFTER : CALL_LIMIT,
+                  spec.name())
               .stream()
               .filter(device -> device.volumeName().equals(volume))
               .forEach(device -> holders.put(spec.name(), device));
         } catch (KurveException e) {
-          if (!passOver || e.code() != ErrorCode.DEADLINE_EXCEEDED) {
+          if (!skipUnresponsive || e.code() != ErrorCode.DEADLINE_EXCEEDED) {
             throw e;
           }
           progress.accept(e.text());
@@ -490,38 +513,41 @@ public final class Playground {
     return new PlaygroundMounts(servers, socket -> cluster().mounts(socket));
   }
 
-  /** Ends all processes; the data stays. Refuses while a device is mounted, or part of another. */
+  /**
+   * Stops all processes and keeps the data. Refuses while a device is mounted or is part of another
+   * device.
+   */
   public void down() throws IOException, InterruptedException {
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
-      downAlone(true);
+      downLocked(true);
     }
   }
 
-  /** Ends all processes and removes all data. */
+  /** Stops all processes and removes all data. */
   public void destroy() throws IOException, InterruptedException {
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
-      downAlone(false);
+      downLocked(false);
       // An open connection would warn that its TLS files have disappeared.
       connections.close();
       PlaygroundMaker.remove(layout);
     }
   }
 
-  private void downAlone(boolean dataWanted) throws IOException, InterruptedException {
+  private void downLocked(boolean keepData) throws IOException, InterruptedException {
     roles.all().forEach(spec -> servers.process(spec).refuseOthers());
     List<Path> runs = roles.hosts().stream().map(Roles.Spec::store).toList();
     Machine.refuseClaimed(runs);
     for (Roles.Spec spec : roles.hosts()) {
       if (servers.process(spec).find().isPresent()) {
-        mounts().unmountAll(spec.name(), dataWanted);
+        mounts().unmountAll(spec.name(), keepData);
       }
     }
     for (Roles.Spec spec : roles.hosts()) {
-      if (isHostThere(spec)) {
+      if (isHostRunning(spec)) {
         progress.accept("stopping " + spec.name() + " ...");
-        detachAll(spec, dataWanted);
+        detachAll(spec, keepData);
       }
-      // It ends its host, and would start it again.
+      // Stop the keeper first: it stops its volume host, and would otherwise restart it.
       servers.process(roles.keeperOf(spec)).stop(Servers.HOST_STOP_TIMEOUT);
       servers.process(spec).stop(Servers.HOST_STOP_TIMEOUT);
     }
@@ -539,8 +565,11 @@ public final class Playground {
     }
   }
 
-  /** One that has just died is back in a moment, and then has all devices. */
-  private boolean isHostThere(Roles.Spec spec) throws InterruptedException {
+  /**
+   * Whether the volume host runs. Waits for a host that has just died, because its keeper restarts
+   * it with all its devices.
+   */
+  private boolean isHostRunning(Roles.Spec spec) throws InterruptedException {
     Instant end = Instant.now().plus(RESTART_TIMEOUT);
     while (servers.process(spec).find().isEmpty()) {
       if (servers.process(roles.keeperOf(spec)).find().isEmpty() || Instant.now().isAfter(end)) {
@@ -551,7 +580,7 @@ public final class Playground {
     return true;
   }
 
-  private void detachAll(Roles.Spec spec, boolean dataWanted)
+  private void detachAll(Roles.Spec spec, boolean keepData)
       throws IOException, InterruptedException {
     Takedown takedown =
         new Takedown(
@@ -560,7 +589,7 @@ public final class Playground {
             WRITE_OUT_TIMEOUT,
             progress);
     try {
-      takedown.detachAll(spec.name(), host(spec.name()), dataWanted);
+      takedown.detachAll(spec.name(), host(spec.name()), keepData);
     } catch (KurveException e) {
       if (e.code() == ErrorCode.IN_USE) {
         throw e;
@@ -573,7 +602,10 @@ public final class Playground {
     }
   }
 
-  /** Each copyset has three replicas: with one disk away all of them go on. */
+  /**
+   * How many copysets can still write. Each has three replicas, so all survive one disk that is
+   * down.
+   */
   private Takedown.Quorum quorum() {
     int disks = roles.chunkservers().size();
     long living =
@@ -602,7 +634,9 @@ public final class Playground {
             .toList();
     return new PlaygroundStatus(
         orElse("the device", this::device, null),
-        leader == null ? asMade() : orElse("the volume", this::volume, asMade()),
+        leader == null
+            ? initialVolumeStatus()
+            : orElse("the volume", this::volume, initialVolumeStatus()),
         processes);
   }
 
@@ -617,11 +651,13 @@ public final class Playground {
     return none ? null : call("the MDS", cluster().inspection().leader()).address();
   }
 
-  /** A server that does not answer must not keep the rest from being shown. */
-  private <T> @Nullable T orElse(
-      String what, Supplier<@Nullable T> question, @Nullable T otherwise) {
+  /**
+   * Runs a query, or returns the fallback if it fails, so that one unresponsive server does not
+   * hide the rest of the status.
+   */
+  private <T> @Nullable T orElse(String what, Supplier<@Nullable T> query, @Nullable T otherwise) {
     try {
-      return question.get();
+      return query.get();
     } catch (KurveException e) {
       progress.accept(what + " is not known: " + e.oneLine());
       return otherwise;
@@ -630,12 +666,12 @@ public final class Playground {
 
   private @Nullable String device() {
     return holders(VOLUME, true).values().stream()
-        .min(Comparator.comparing(AttachedDevice::state)) // one that a host lost comes last
+        .min(Comparator.comparing(AttachedDevice::state)) // a dead device comes last
         .map(AttachedDevice::device)
         .orElse(null);
   }
 
-  private VolumeStatus asMade() {
+  private VolumeStatus initialVolumeStatus() {
     return new VolumeStatus(VOLUME, settings.volumeBytes(), null);
   }
 
@@ -652,7 +688,7 @@ public final class Playground {
     }
   }
 
-  /** The log of one process, the oldest part first; parts may be missing. */
+  /** The log files of one process, oldest first. Some of the files may not exist. */
   public List<Path> logs(String name) {
     if (roles.all().stream().noneMatch(spec -> spec.name().equals(name))) {
       throw new KurveException(
@@ -686,7 +722,7 @@ public final class Playground {
   }
 
   private static <T extends @Nullable Object> T call(
-      String whom, java.util.concurrent.CompletionStage<T> stage) {
-    return Connections.await(stage, CALL_LIMIT, whom);
+      String server, java.util.concurrent.CompletionStage<T> stage) {
+    return Connections.await(stage, CALL_LIMIT, server);
   }
 }
