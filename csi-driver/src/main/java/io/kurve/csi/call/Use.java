@@ -45,9 +45,10 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
   }
 
   /**
-   * Of a shared file system.
+   * Reads the capability of a shared file system.
    *
-   * @throws CsiException INVALID_ARGUMENT when there is none, else the code for what is not served
+   * @throws CsiException INVALID_ARGUMENT if there is no capability, and the code {@code unserved}
+   *     if the driver does not support it
    */
   public static Use ofShared(VolumeCapability capability, Status.Code unserved) {
     Use use = read(capability, unserved);

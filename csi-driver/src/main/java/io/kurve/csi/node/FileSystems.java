@@ -43,7 +43,10 @@ record FileSystems(Programs programs, Mounts mounts) {
   /** Larger ones would not die young in so small a heap. */
   private static final int PIECE_BYTES = 64 << 10;
 
-  /** Of e2fsck: 1 and 2 say that it has mended something. */
+  /**
+   * The lowest exit code of e2fsck that is a failure. Codes 1 and 2 mean that it repaired
+   * something.
+   */
   private static final int LEAST_FAILURE = 4;
 
   /** Tells the MDS, under the attachment through which the device is used. */

@@ -350,7 +350,9 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         });
   }
 
-  /** Of what the kernel has in memory: a volume that stalls holds nothing up. */
+  /**
+   * Uses only figures that the kernel has in memory, so a stalled volume does not block the call.
+   */
   private NodeGetVolumeStatsResponse statistics(Note note, Path path)
       throws IOException, InterruptedException {
     NodeGetVolumeStatsResponse.Builder statistics = NodeGetVolumeStatsResponse.newBuilder();

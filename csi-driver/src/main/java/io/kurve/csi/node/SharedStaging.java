@@ -40,7 +40,7 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
 
   private static final Logger LOG = LoggerFactory.getLogger(SharedStaging.class);
 
-  /** Of 12 s each, within the kubelet's deadline of two minutes. */
+  /** Each call takes up to 12 s, so all of them fit in the kubelet's deadline of two minutes. */
   private static final int MAX_METASERVER_CALLS = 6;
 
   /** Returns a mount that works. Replaces one that has failed or is fenced (rule 33). */

@@ -26,7 +26,9 @@ public record MountOptions(List<String> all) {
           (user|comment|helper|uhelper|context|fscontext|defcontext|rootcontext|smackfs[a-z]+)=.*
           """);
 
-  /** Of Linux 5.8 and later, also those that some of these versions lack. */
+  /**
+   * The ext4 options of Linux 5.8 and later, including those that only some of these versions have.
+   */
   private static final Pattern EXT4 =
       anyOf(
           """

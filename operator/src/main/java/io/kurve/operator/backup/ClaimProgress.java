@@ -47,10 +47,12 @@ final class ClaimProgress {
   /** Present while the snapshot waits for the volume's node. */
   Optional<Instant> syncStarted;
 
-  /** Of the newest run. A grouping run starts only after the last backup has ended. */
+  /**
+   * The claim group of the newest run. A grouping run starts only after the last backup has ended.
+   */
   Optional<KurveSchedule.ClaimGroup> group;
 
-  /** Of the running backup, as this pass has read it. */
+  /** The progress of the running backup, as this reconciliation has read it. */
   Optional<String> transfer = Optional.empty();
 
   ClaimProgress(ClaimStatus status) {

@@ -223,7 +223,9 @@ final class Jobs {
         || results(job).anyMatch(line -> line.succeeded() >= 1);
   }
 
-  /** Of the first command, in all pods: a repetition may have nothing to warn of. */
+  /**
+   * The warnings of the Job's first command, from all pods, because a retry may not repeat them.
+   */
   List<String> warnings(Job job) {
     return Stream.concat(
             successes(job, JobManifests.FIRST)

@@ -150,7 +150,7 @@ final class PodChecks {
                 + " — uncordon or add a node, free its resources, or change the pod's placement; `kubectl kurve why` says more");
   }
 
-  /** Of the chart, and the pods of Jobs. */
+  /** Kurve's objects that have no cluster label: the chart's objects, and the pods of Jobs. */
   private <T extends HasMetadata> Stream<T> withoutCluster(Class<T> kind) {
     return Pages.stream(
         reconciliation

@@ -119,7 +119,7 @@ public final class Chunkservers {
         .apply(StatefulSet.class, reconciliation.manifests().chunkserver(disk, claim, diskBytes));
   }
 
-  /** Of a KurveDisk that was deleted; but none that the MDS still has replicas on. */
+  /** Removes the chunkservers of deleted KurveDisks, except where the MDS still has replicas. */
   public static void removeSpare(
       Reconciliation reconciliation, List<KurveDisk> disks, List<DiskInfo> registered) {
     Owned owned = reconciliation.owned();

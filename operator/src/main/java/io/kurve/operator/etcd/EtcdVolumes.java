@@ -275,7 +275,7 @@ public final class EtcdVolumes {
         .collect(Collectors.toSet());
   }
 
-  /** Of the members that stay. */
+  /** The failure domains of the members that stay. */
   private List<String> usedDomains() {
     Set<String> taken = takenHosts();
     return reconciliation.storageNodes().stream()

@@ -406,7 +406,7 @@ public final class Manifests {
     return volume;
   }
 
-  /** Of a pod's claim, and of the local volume for it. */
+  /** The name of a pod's claim, and of the local volume for that claim. */
   public static String volumeName(String pod) {
     return "data-" + pod;
   }

@@ -37,7 +37,7 @@ public final class Pods {
     return "Succeeded".equals(phase) || "Failed".equals(phase);
   }
 
-  /** Of Kurve's own container; a patch may have added others. */
+  /** The image of Kurve's own container. A patch may have added other containers. */
   public static String image(PodSpec pod) {
     return pod.getContainers().stream()
         .filter(one -> one.getName().equals("kurve"))

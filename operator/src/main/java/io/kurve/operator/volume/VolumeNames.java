@@ -18,8 +18,8 @@ public final class VolumeNames {
   private VolumeNames() {}
 
   /**
-   * Of a cluster's volumes and shared file systems, by handle. Empty if no MDS answers. Closes the
-   * cluster's engine.
+   * The names of a cluster's volumes and shared file systems, by handle. Empty if no MDS answers.
+   * Closes the cluster's engine.
    */
   public static Optional<Map<String, String>> of(Reconciliation cluster) {
     try (Engine engine = cluster.engine()) {

@@ -58,8 +58,8 @@ public interface BlockVolume {
   }
 
   /**
-   * Of a resumed volume: all that was unanswered has been asked for again. Numbers of the earlier
-   * process that no request came with are done with.
+   * Tells a resumed volume that all unanswered requests have been repeated. The previous process's
+   * request numbers that no request has claimed are then finished.
    */
   void allAskedAgain();
 

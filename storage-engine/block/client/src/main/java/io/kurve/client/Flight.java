@@ -12,7 +12,7 @@ package io.kurve.client;
  * While it is not over, the attachment's low-water mark stays at or below its number.
  */
 public interface Flight {
-  /** Of a request that nobody asks for again once this process is gone. */
+  /** The flight of a request that will not be repeated once this process is gone. */
   Flight UNNOTED =
       new Flight() {
         @Override

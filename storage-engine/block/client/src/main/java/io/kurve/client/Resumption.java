@@ -28,7 +28,7 @@ public record Resumption(
     }
   }
 
-  /** Of a volume that is not encrypted. */
+  /** The resumption of a volume that is not encrypted. */
   public Resumption(Volume volume, AttachmentId attachment, long highest, List<Long> unanswered) {
     this(volume, attachment, highest, unanswered, Optional.empty());
   }

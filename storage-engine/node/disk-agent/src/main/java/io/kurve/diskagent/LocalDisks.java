@@ -66,7 +66,10 @@ final class LocalDisks implements DiskAgent {
   private final Executor executor;
   private final StoreSearch search;
 
-  /** Of a disk that is being written: the order, which whoever gives it again waits for. */
+  /**
+   * The running order of each disk that is being written. A caller who repeats the order waits for
+   * it.
+   */
   private final Map<String, Order> underWay = new TreeMap<>();
 
   /** By path, the last one: a disk that hangs keeps one thread, however often it is asked for. */

@@ -59,7 +59,7 @@ public interface Connections extends AutoCloseable {
 
     ClusterInspection inspection();
 
-    /** Of the servers that answer or report to an MDS, by role and name. */
+    /** The versions of the servers that answer or report to an MDS, by role and name. */
     CompletionStage<List<ServerVersion>> versions();
 
     CompletionStage<TlsStatus> tlsStatus();

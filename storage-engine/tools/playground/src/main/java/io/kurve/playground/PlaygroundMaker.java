@@ -379,7 +379,7 @@ public final class PlaygroundMaker {
     return half.bytes();
   }
 
-  /** Of the pool that such disks make, taking turns in the failure domains. */
+  /** The capacity of a pool of such disks, dealt out to the failure domains in turn. */
   static ByteSize capacity(ByteSize disk, int disks, int domains) {
     StoreLayout layout = StoreLayout.of(disk, OptionalLong.empty(), OptionalLong.empty());
     long usable = PoolCapacity.usableSlots(layout.slotCount());

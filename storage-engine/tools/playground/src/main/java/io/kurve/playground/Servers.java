@@ -65,7 +65,9 @@ record Servers(Layout layout, Roles roles, Consumer<String> progress) {
       }
     }
 
-    /** Of those that do not become ready; all have had the time for it then. */
+    /**
+     * The errors of the servers that did not become ready. Each server has had its time to start.
+     */
     List<KurveException> failures() throws IOException, InterruptedException {
       List<KurveException> failures = new ArrayList<>();
       for (Started one : processes) {

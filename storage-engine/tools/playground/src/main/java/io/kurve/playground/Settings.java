@@ -50,7 +50,7 @@ public record Settings(
     }
   }
 
-  /** Of all pools. */
+  /** The number of disks in all pools. */
   int disks() {
     return shape.allDisks();
   }

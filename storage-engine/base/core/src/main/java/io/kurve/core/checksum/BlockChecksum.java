@@ -11,7 +11,7 @@ public final class BlockChecksum {
 
   private BlockChecksum() {}
 
-  /** Of all remaining bytes; the buffer's position does not move. */
+  /** The checksum of all remaining bytes. The buffer's position does not move. */
   public static int of(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.duplicate());

@@ -30,7 +30,7 @@ public final class FileDisk implements Disk {
   private final NativeFile cached;
   private final NativeFile direct;
 
-  /** Of a file, which has a lock that writes would wait for; a block device has none. */
+  /** Used only for a file, whose lock would make writes wait. A block device has no such lock. */
   private final @Nullable SubmittedTransfers submitted;
 
   private final LongReads longReads;

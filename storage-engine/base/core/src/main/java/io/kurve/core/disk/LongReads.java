@@ -25,7 +25,9 @@ final class LongReads implements AutoCloseable {
   /** Linux' cachestat, from 6.5 on; it has one number on all architectures. */
   private static final int CACHE_STATE = 451;
 
-  /** Of its answer: pages that are cached, dirty, being written, evicted, and that lately. */
+  /**
+   * The fields of cachestat's result: cached, dirty, writeback, evicted and recently evicted pages.
+   */
   private static final int FIGURES = 5;
 
   private final Path path;

@@ -25,7 +25,7 @@ final class NativeFile implements AutoCloseable {
   static final int READ_ONLY = 0;
   static final int READ_WRITE = 2;
 
-  /** Of a block device: nobody else may claim it. */
+  /** Opens a block device exclusively, so that nothing else can claim it. */
   static final int EXCLUSIVE = 0x80;
 
   static final int PAST_THE_CACHE = pastTheCache(System.getProperty("os.arch"));

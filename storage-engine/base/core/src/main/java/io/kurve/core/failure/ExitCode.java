@@ -35,7 +35,7 @@ public enum ExitCode {
     return meaning;
   }
 
-  /** Of what the machine refused. */
+  /** The exit code for an error of the operating system. */
   public static ExitCode of(IOException failure) {
     return switch (failure) {
       case NoSuchFileException _ -> NOT_FOUND;

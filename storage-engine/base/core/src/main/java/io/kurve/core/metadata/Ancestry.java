@@ -23,7 +23,7 @@ public record Ancestry(
     boolean flattening,
     List<Long> formerIds) {
 
-  /** Of a file system that was created empty. */
+  /** The ancestry of a file system that was created empty. */
   public static final Ancestry NONE =
       new Ancestry(false, Optional.empty(), List.of(), false, List.of());
 

@@ -102,7 +102,7 @@ public interface ChunkserverCommands {
       Optional<Lineage.Origin> since,
       long segmentIndex);
 
-  /** Of each volume that has chunks in the copyset; sent to the leader. */
+  /** The usage of each volume that has chunks in the copyset. The request goes to the leader. */
   CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset);
 
   /**

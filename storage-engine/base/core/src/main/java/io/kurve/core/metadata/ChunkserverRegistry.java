@@ -156,7 +156,7 @@ public interface ChunkserverRegistry {
           Map.of());
     }
 
-    /** Of a cluster of format 1. */
+    /** A reply in a cluster of format 1. */
     public HeartbeatReply(
         ChunkserverCommands.Authority authority,
         Map<CopysetKey, Membership> founding,

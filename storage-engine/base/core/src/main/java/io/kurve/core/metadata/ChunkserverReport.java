@@ -55,7 +55,7 @@ public record ChunkserverReport(
         Optional.empty());
   }
 
-  /** Of a chunkserver that has received no new replica. */
+  /** A report of a chunkserver that has received no new replica. */
   public ChunkserverReport(
       ReplicaId replica,
       StoreStart start,
@@ -223,7 +223,7 @@ public record ChunkserverReport(
       int extentSlots,
       int layerPercent,
       long layerBytes) {
-    /** Of a replica without dense extents. */
+    /** A report of a replica without dense extents. */
     public CopysetReport(
         CopysetKey copyset,
         boolean leading,
@@ -255,7 +255,7 @@ public record ChunkserverReport(
           0);
     }
 
-    /** Of a replica without extents. */
+    /** A report of a replica without extents. */
     public CopysetReport(
         CopysetKey copyset,
         boolean leading,

@@ -87,7 +87,7 @@ public interface DiskAgent {
       Optional<StoreId> store,
       long unusedBytes) {
 
-    /** Of a disk that has not grown. */
+    /** A disk that has not grown. */
     public FoundDisk(
         Names names,
         long sizeBytes,
@@ -123,7 +123,7 @@ public interface DiskAgent {
       pathLinks = List.copyOf(pathLinks);
     }
 
-    /** Of a local disk. */
+    /** The names of a local disk. */
     public Names(String path, String serial, String wwn, List<String> links, boolean loop) {
       this(path, serial, wwn, links, loop, Kind.LOCAL, List.of(), false);
     }

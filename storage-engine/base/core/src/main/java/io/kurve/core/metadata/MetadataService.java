@@ -110,7 +110,7 @@ public interface MetadataService {
    */
   record Opened(
       Volume volume, AttachmentId attachment, Duration leaseDuration, Optional<DataKey> key) {
-    /** Of a plain volume. */
+    /** An opened volume that is not encrypted. */
     public Opened(Volume volume, AttachmentId attachment, Duration leaseDuration) {
       this(volume, attachment, leaseDuration, Optional.empty());
     }

@@ -136,7 +136,7 @@ public interface MetaserverRegistry {
       this(metaserver, reports, stopping, newestFormat, Optional.empty());
     }
 
-    /** Of a metaserver that knows only the first format. */
+    /** A heartbeat of a metaserver that knows only the first format. */
     public Heartbeat(
         SharedFileSystem.Metaserver metaserver,
         Map<AssignmentId, SharedFileSystem.Report> reports,

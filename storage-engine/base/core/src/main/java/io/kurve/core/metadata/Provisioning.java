@@ -140,7 +140,7 @@ public interface Provisioning {
       publications = List.copyOf(publications);
     }
 
-    /** Of a volume that was never rolled back. */
+    /** A volume that was never rolled back. */
     public Provisioned(
         VolumeAdmin.VolumeUse use,
         Optional<Duration> retention,

@@ -69,7 +69,7 @@ public record SharedFileSystem(
   /** Beyond a quarter of the quota: for uncommitted slices and for compaction. */
   public static final long DATA_SLACK_BYTES = 64L << 20;
 
-  /** Of format 1. Released clients link against this form. */
+  /** A file system of format 1. Released clients link against this constructor. */
   public SharedFileSystem(
       long id,
       UUID uuid,
@@ -182,7 +182,7 @@ public record SharedFileSystem(
         Optional.empty());
   }
 
-  /** Of the first format, with its volumes in the default pool. */
+  /** A file system of the first format, with its volumes in the default pool. */
   public SharedFileSystem(
       long id,
       UUID uuid,
@@ -429,7 +429,10 @@ public record SharedFileSystem(
           OptionalLong.empty());
     }
 
-    /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */
+    /**
+     * The report for a file system that is being formatted, opened or purged, or that cannot be
+     * opened.
+     */
     public static Report notServing(Optional<String> problem) {
       return new Report(false, 0, 0, List.of(), problem);
     }

@@ -16,7 +16,7 @@ public final class Bytes {
     return new Bytes(content.clone());
   }
 
-  /** Of the buffer's remaining bytes; its position stays. */
+  /** Copies the buffer's remaining bytes. The buffer's position does not move. */
   public static Bytes copyOf(ByteBuffer content) {
     byte[] copy = new byte[content.remaining()];
     content.get(content.position(), copy);

@@ -6,7 +6,7 @@ package io.kurve.core.unit;
 public final class ChunkserverHeap {
   public static final long BASE_BYTES = 640L << 20;
 
-  /** Of a slot's objects, with the lists of its layers. */
+  /** The heap that one slot's objects take, including the lists of its layers. */
   public static final int BYTES_PER_SLOT = 600;
 
   /** A byte of encoded chunks and extents is on the heap as objects and in two checkpoints. */

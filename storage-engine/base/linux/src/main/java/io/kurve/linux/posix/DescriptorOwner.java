@@ -65,7 +65,7 @@ public final class DescriptorOwner {
     }
   }
 
-  /** Of one attachment, ordered by role. */
+  /** The descriptors of one attachment, ordered by role. */
   public List<OwnedDescriptor> of(AttachmentId attachment) {
     return all().stream().filter(descriptor -> descriptor.attachment().equals(attachment)).toList();
   }

@@ -47,7 +47,7 @@ public record MountTable(List<Mount> mounts) {
     mounts = List.copyOf(mounts);
   }
 
-  /** Of this process's mount namespace. */
+  /** The mount table of this process's mount namespace. */
   public static MountTable own() throws IOException {
     return read(OWN);
   }

@@ -38,7 +38,7 @@ import java.util.regex.Pattern;
  * the cluster's key or a certificate who it is, unless it only checks the server's health.
  */
 public final class ControlServer implements AutoCloseable {
-  /** Of a file's mode. */
+  /** The bits of a file's mode that give its type (S_IFMT). */
   private static final int FILE_TYPE = 0170000;
 
   private static final int SOCKET = 0140000;

@@ -227,7 +227,10 @@ final class Failures {
                 : thrown));
   }
 
-  /** Of the innermost exception: that of the operating system, where gRPC has only a class. */
+  /**
+   * The message of the innermost exception. That is the operating system's text, where gRPC gives
+   * only a class name.
+   */
   private static String reason(Status status) {
     Throwable innermost = status.getCause();
     while (innermost != null && innermost.getCause() != null) {

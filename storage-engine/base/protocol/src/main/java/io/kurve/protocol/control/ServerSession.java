@@ -198,7 +198,10 @@ final class ServerSession {
    * nor calls without a deadline. Health checks are exempt.
    */
   static final class Guard implements ServerInterceptor {
-    /** Of strangers: each may hold as much memory as a message has, for as long as it may take. */
+    /**
+     * Limits the handshakes of unauthenticated callers. Each may hold the memory of one message
+     * until it times out.
+     */
     static final int HANDSHAKES_AT_ONCE = 64;
 
     /** Counted apart, so that health checks cannot keep clients out. */

@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
 final class Payloads {
   private Payloads() {}
 
-  /** Of the parts one behind the other; 0 when there is nothing. */
+  /** The CRC32C of the concatenated parts; 0 for an empty payload. */
   static int crc(List<ByteBuffer> payload) {
     CRC32C crc = new CRC32C();
     payload.forEach(part -> crc.update(part.duplicate()));

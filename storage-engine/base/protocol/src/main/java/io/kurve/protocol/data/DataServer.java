@@ -44,7 +44,7 @@ public final class DataServer implements AutoCloseable {
   private final EventLoops loops;
   private final Strangers strangers = new Strangers();
 
-  /** Of those that have proven who they are. */
+  /** The number of open connections that have authenticated. */
   private final AtomicInteger open = new AtomicInteger();
 
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);

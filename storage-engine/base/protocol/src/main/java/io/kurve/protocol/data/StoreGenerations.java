@@ -26,7 +26,7 @@ final class StoreGenerations {
     return stores.computeIfAbsent(store, absent -> new Highest());
   }
 
-  /** Of one store. */
+  /** The highest generation that was seen of one store. */
   static final class Highest {
     private final AtomicLong value = new AtomicLong();
 

@@ -37,8 +37,8 @@ public record Frame(FrameType type, long correlation, byte[] header, List<ByteBu
   }
 
   /**
-   * Of a frame that was received: a heap buffer of its own, of exactly its size. That of a data
-   * reply is lent, until its handler returns.
+   * The payload of a received frame, in its own heap buffer of exactly that size. The payload of a
+   * data reply is only lent, until its handler returns.
    */
   public ByteBuffer payload() {
     if (parts.size() != 1) {

@@ -10,7 +10,7 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 final class ReceiveBuffers extends DefaultMaxMessagesRecvByteBufAllocator {
   private static final int BYTES = 96 << 10;
 
-  /** Of one connection, before the others have their turn. */
+  /** The most reads from one connection before the other connections have their turn. */
   private static final int READS_IN_A_ROW = 16;
 
   private final FrameDecoder decoder;

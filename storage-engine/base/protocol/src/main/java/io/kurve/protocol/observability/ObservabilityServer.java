@@ -45,7 +45,7 @@ public final class ObservabilityServer implements AutoCloseable {
       Supplier<Optional<String>> health,
       Supplier<Optional<String>> readiness,
       Supplier<Optional<String>> caughtUp) {
-    /** Of a server that has nothing to catch up with. */
+    /** The probes of a server that has nothing to catch up with. */
     public Probes(Supplier<Optional<String>> health, Supplier<Optional<String>> readiness) {
       this(health, readiness, readiness);
     }

@@ -28,7 +28,7 @@ public final class ServerTransport {
   private static final Logger log = LoggerFactory.getLogger(ServerTransport.class);
   private static final byte TLS_HANDSHAKE = 0x16;
 
-  /** Of every connection to a server without TLS credentials. */
+  /** The transport of every connection to a server without TLS credentials. */
   public static final ServerTransport PLAIN = new ServerTransport(Optional.empty(), _ -> {});
 
   private final Optional<CertificateRole> certificate;

@@ -268,9 +268,9 @@ public final class ChunkBlocks {
   }
 
   /**
-   * Of the chunk's bytes as they are on the disk; empty when there is no such chunk or a block of
-   * it can't be read. The guard is held for a run of blocks at a time, so that entries are applied
-   * meanwhile: each block is as it was at some moment since the call.
+   * The digest of the chunk's bytes on the disk; empty if the chunk does not exist or a block can't
+   * be read. The guard is held for one run of blocks at a time, so that entries are applied
+   * meanwhile. Each block is therefore as it was at some moment during the call.
    */
   public Optional<Digest128> contentDigest(ChunkId chunk) throws IOException {
     return BlockBytes.ofChunk((first, count, target) ->
@@ -282,9 +282,9 @@ public final class ChunkBlocks {
   }
 
   /**
-   * Of the bytes of single blocks as they are on the disk; empty when there is no such chunk.
+   * The digests of single blocks on the disk; empty if the chunk does not exist.
    *
-   * @param numbers of the blocks, rising
+   * @param numbers the numbers of the blocks, in ascending order
    */
   public Optional<BlockDigests> blockDigests(ChunkId chunk, int[] numbers) throws IOException {
     Optional<BlockBytes> read =

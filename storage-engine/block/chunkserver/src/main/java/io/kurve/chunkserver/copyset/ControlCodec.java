@@ -63,7 +63,7 @@ final class ControlCodec {
 
   /** What a checkpoint says of the chunks: enough to see that a list of them is the right one. */
   record ChunkListSeal(int count, Digest128 digest) {
-    /** Of addresses in order of chunk id. */
+    /** Seals the addresses, which must be ordered by chunk id. */
     static ChunkListSeal of(Collection<ChunkAddress> chunks) {
       MessageDigest hash = Digest128.newHash();
       ByteBuffer content = ByteBuffer.allocate(ADDRESS_BYTES);

@@ -24,7 +24,7 @@ final class ControlImages {
   private List<Slot> sealed = List.of();
   private ChunkListSeal seal = ChunkListSeal.of(List.of());
 
-  /** Of a replica that nothing was ever applied to. */
+  /** The control state of a replica that has never applied an entry. */
   static CopysetControl none(CopysetKey copyset) {
     return new ControlImages()
         .of(
@@ -102,7 +102,7 @@ final class ControlImages {
     return decoded;
   }
 
-  /** Of a replica that is being installed: it has nothing exact to persist. */
+  /** An image that refuses to be persisted, because an installing replica has no exact state. */
   static CheckpointImage refused(CopysetControl last) {
     return persistedBy(
         last,

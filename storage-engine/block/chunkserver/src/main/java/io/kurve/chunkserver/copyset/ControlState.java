@@ -203,7 +203,9 @@ final class ControlState {
         .toList();
   }
 
-  /** Of the deleted volumes that are not remembered, the last transaction that ended one. */
+  /**
+   * The revision of the latest deletion among the deleted volumes that this state has forgotten.
+   */
   long forgottenUpTo() {
     return forgottenUpTo;
   }

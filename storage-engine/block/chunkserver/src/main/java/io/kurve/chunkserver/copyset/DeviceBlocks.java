@@ -104,8 +104,8 @@ public final class DeviceBlocks {
   }
 
   /**
-   * Of the slot's address, masks and checksums; empty if a checksum is damaged. Written zeros count
-   * as never written, because a repair may turn the latter into the former.
+   * The digest of the slot's address, masks and checksums; empty if a checksum is damaged. Written
+   * zeros count as never written, because a repair may turn the latter into the former.
    */
   OptionalLong digest(ChunkAddress address) throws IOException {
     int[] checksums = new int[Geometry.BLOCKS_PER_CHUNK];

@@ -35,16 +35,16 @@ public interface ReplicaPeer {
       throws IOException, InterruptedException;
 
   /**
-   * Of all of the chunk's bytes, as its source reads them from its disk now; empty when the chunk
-   * is gone by now or some of it can't be read.
+   * The digest of all of the chunk's bytes, which the source reads from its disk now; empty if the
+   * chunk is gone or partly unreadable.
    */
   Optional<Digest128> contentDigest(ReplicaId source, CopysetKey copyset, ChunkId chunk)
       throws IOException, InterruptedException;
 
   /**
-   * Of the bytes of single blocks, as {@link #contentDigest}; empty when the chunk is gone by now.
+   * The digests of single blocks, read as for {@link #contentDigest}; empty if the chunk is gone.
    *
-   * @param blocks numbers in the chunk, rising, at most {@link ReplicaMessages#MAX_BLOCKS}
+   * @param blocks block numbers in the chunk, ascending, at most {@link ReplicaMessages#MAX_BLOCKS}
    */
   Optional<BlockDigests> blockDigests(
       ReplicaId source, CopysetKey copyset, ChunkId chunk, int[] blocks)

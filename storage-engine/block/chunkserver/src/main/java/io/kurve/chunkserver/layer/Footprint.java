@@ -13,7 +13,7 @@ import io.kurve.chunkserver.store.StoredLayers;
 public record Footprint(int extentSlots, long stateBytes, long storedBytes, long heapBytes) {
   public static final Footprint NONE = new Footprint(0, 0, 0, 0);
 
-  /** Of a slot's {@link FreeBlocks}. */
+  /** The heap that one slot's {@link FreeBlocks} takes. */
   private static final int HEAP_BYTES_PER_SLOT = 640;
 
   /** Takes no walk over chunks or extents. */

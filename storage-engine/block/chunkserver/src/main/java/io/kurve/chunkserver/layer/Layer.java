@@ -182,7 +182,7 @@ final class Layer {
     return (valueAt(at) << Integer.SIZE) | valueAt(at + WORD_BYTES);
   }
 
-  /** Of the first word of this piece or a later one. */
+  /** The offset of the first word that belongs to this piece or a later one. */
   private int offsetOf(int piece) {
     int first = 0;
     int end = (bytes.length - HEADER_BYTES) / WORD_BYTES;

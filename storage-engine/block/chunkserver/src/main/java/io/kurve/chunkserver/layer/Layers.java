@@ -247,7 +247,7 @@ public final class Layers {
     }
   }
 
-  /** Of a discard, or a write of zeros. */
+  /** What a discard or a write of zeros would need. */
   public Demand demandOfClear(ChunkAddress address, int firstBlock, int count) {
     if (!knows(address.volume())) {
       return Demand.of(List.of());

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class VolumeLayers {
-  /** Of the snapshot that ended the previous epoch. */
+  /** The state of the hold of the snapshot that ended the previous epoch. */
   enum Hold {
     NONE,
     HELD,

@@ -90,7 +90,7 @@ final class Checkpointer {
     pinned.moveUp(pressing);
   }
 
-  /** Of everything that has changed or keeps some of the log. */
+  /** Takes a checkpoint of every replica that has changed or that keeps part of the log. */
   void takeAll() throws InterruptedException {
     take(due().toList());
   }

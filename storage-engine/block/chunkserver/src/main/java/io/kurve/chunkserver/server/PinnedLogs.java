@@ -33,10 +33,10 @@ final class PinnedLogs {
   private static final Logger log = LoggerFactory.getLogger(PinnedLogs.class);
   private static final int EARLY_PERCENT = 25;
 
-  /** Of a replica that runs: its checkpoints are over by then, also on a busy disk. */
+  /** The timeout for a running replica, whose checkpoints end by then even on a busy disk. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** Of one that does not run, and so takes none. */
+  /** The timeout for a replica that is not running, and so takes no checkpoints. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Duration PAUSE = Duration.ofSeconds(10);

@@ -25,7 +25,10 @@ public final class StoreMemory implements SeenNumbers {
 
   private ClusterMemory known;
 
-  /** Of the first answer to this start's heartbeats; each registration is a later revision. */
+  /**
+   * The metadata revision in the first heartbeat reply since this start. Each registration has a
+   * later revision.
+   */
   private OptionalLong firstAnswer = OptionalLong.empty();
 
   public StoreMemory(ChunkStore store) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * clients' writes (rule 44).
  */
 final class LeaderCopies {
-  /** Of one batch. Both leave most of a replica's proposals to clients. */
+  /** The limits of one batch. Both leave most of a replica's proposals to clients. */
   private static final int MOST_COPIES = 128;
 
   private static final int MOST_BLOCKS = 512;

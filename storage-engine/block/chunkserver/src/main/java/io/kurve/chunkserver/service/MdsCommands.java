@@ -335,7 +335,7 @@ public final class MdsCommands implements ChunkserverCommands {
     return Proposals.commit(replica.get().log(), command, term.getAsLong());
   }
 
-  /** Of a command that makes, changes or removes a replica. */
+  /** The refusal, if any, of a command that creates, changes or removes a replica. */
   private Optional<KurveException> refusalOfMembers(ReplicaId target, Authority authority) {
     Optional<KurveException> refusal = refusal(target, authority);
     if (refusal.isEmpty() && seen.isFromBefore(authority)) {

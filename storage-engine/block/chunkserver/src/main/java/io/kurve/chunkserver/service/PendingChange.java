@@ -52,7 +52,7 @@ final class PendingChange {
     return asked.expected().flatMap(Expected::digest);
   }
 
-  /** Of one chunk. */
+  /** A range of blocks in one chunk. */
   record BlockRange(int firstBlock, int blockCount) {
     boolean overlaps(BlockRange other) {
       return firstBlock < other.firstBlock + other.blockCount

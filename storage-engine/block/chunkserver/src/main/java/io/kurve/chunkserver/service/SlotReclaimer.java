@@ -36,7 +36,7 @@ final class SlotReclaimer implements ReclaimingWriter.Reclaimer {
   private static final Logger log = LoggerFactory.getLogger(SlotReclaimer.class);
   private static final Duration MOMENT = Duration.ofMillis(50);
 
-  /** Of ten seconds together. */
+  /** So many waits add up to ten seconds. */
   private static final int MOMENTS = 200;
 
   private final Supplier<Collection<CopysetReplica>> replicas;

@@ -47,7 +47,7 @@ final class ChecksumTable {
   /** The first and the last page of a write. */
   private static final int MOST_PARTLY_WRITTEN = 2;
 
-  /** Of 2 GiB of blocks. */
+  /** Enough entries for 2 GiB of blocks. */
   private static final int RECENT_ENTRIES = 1 << 19;
 
   /**
@@ -56,7 +56,7 @@ final class ChecksumTable {
    */
   private final AtomicLongArray recent = new AtomicLongArray(RECENT_ENTRIES);
 
-  /** Of 32 GiB of blocks. */
+  /** Enough pages for the checksums of 32 GiB of blocks. */
   private static final int ANNOUNCED_PAGES = 1 << 14;
 
   /** Pages that were read ahead lately, so that busy ones cost no system call. */

@@ -33,7 +33,7 @@ final class ControlFrames {
   }
 
   record Header(int entries, long storeGeneration, long sequence, long payloadBytes, int checksum) {
-    /** Of the frame, which ends at a page boundary. */
+    /** The size of the whole frame, which ends at a page boundary. */
     long frameBytes() {
       return Page.BYTES + Math.ceilDiv(payloadBytes, Page.BYTES) * Page.BYTES;
     }

@@ -63,7 +63,6 @@ record ControlImage(
     return controls.headMap(StoredCopy.OWNER, false);
   }
 
-  /** Of the payload. */
   long payloadBytes() {
     long bytes = 0;
     for (CopysetControl control : controls.values()) {

@@ -77,7 +77,7 @@ public final class DiskMarker {
     }
   }
 
-  /** Of the first mebibyte, as the device itself has it. */
+  /** The digest of the first mebibyte, read from the device itself. */
   public static String fingerprint(Disk disk) throws IOException {
     return digest(readStart(disk));
   }

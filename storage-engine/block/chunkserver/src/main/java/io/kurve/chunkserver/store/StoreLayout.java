@@ -42,7 +42,10 @@ import java.util.OptionalLong;
  */
 public record StoreLayout(
     long totalBytes, Region wal, Region controls, Region headers, Region checksums, Region slots) {
-  /** Of control images and slot headers. The superblock has the format of the cluster. */
+  /**
+   * The version of control images and slot headers. The superblock has the cluster's format
+   * instead.
+   */
   public static final int FORMAT_VERSION = 1;
 
   public static final int PAGE_BYTES = 4096;

@@ -14,12 +14,15 @@ final class NumberWindow {
   private final int span;
   private final TreeSet<Long> open = new TreeSet<>();
 
-  /** Of an earlier process, and not asked for again yet. */
+  /** The previous process's request numbers that no repeated request has claimed yet. */
   private final TreeSet<Long> unclaimed = new TreeSet<>();
 
   private long next = 1;
 
-  /** Of reads, which nobody remembers: one that takes for ever keeps no change waiting. */
+  /**
+   * The next number for a read. Servers don't remember reads, so a read that hangs delays no
+   * change.
+   */
   private long nextOfRead = FIRST_OF_READS;
 
   NumberWindow(int span) {

@@ -80,7 +80,7 @@ final class Unmapped {
     }
   }
 
-  /** Of the segments that it touches, the first that nothing is known of. */
+  /** The first segment that the request touches and whose mapping is unknown. */
   private OptionalLong unknown(Request request) {
     Request.Asked asked = request.asked();
     if (asked.operation() == Operation.FLUSH) {

@@ -79,7 +79,10 @@ public final class JraftReplicas implements ReplicatedLogs {
     transport.receiver(this::received);
   }
 
-  /** Of its own: virtual threads wait for the disk sometimes, and a lease can't. */
+  /**
+   * Heartbeats get a platform thread: virtual threads sometimes wait for the disk, and a lease
+   * can't.
+   */
   private static ScheduledExecutorService heartbeatThread() {
     return new ScheduledThreadPoolExecutor(
         1,

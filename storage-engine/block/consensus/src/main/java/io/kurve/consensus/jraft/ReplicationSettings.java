@@ -18,13 +18,13 @@ public record ReplicationSettings(
   public record Bound(int count, long bytes) {}
 
   /**
-   * Of one replica's log kept in memory until it is applied and durable; above it a follower takes
-   * nothing new.
+   * How much of one replica's log stays in memory until it is applied and durable. Above this
+   * limit, a follower accepts no new entries.
    *
-   * <p>Always more than can be uncommitted, which is what a leader has in flight, and as much again
-   * that its followers have not heard to be committed when it dies. An old term's entries are
-   * committed with the next leader's first: followers that refused it until they have less in
-   * memory would stand still for ever.
+   * <p>The limit always exceeds what can be uncommitted. That is what a leader has in flight, plus
+   * as much again whose commit its followers have not heard of when it dies. An old term's entries
+   * are committed only with the next leader's first entry. Followers that refused that entry until
+   * they had freed memory would stall for ever.
    */
   long memoryBytes() {
     return 2 * proposals.bytes() + MESSAGES_BYTES;

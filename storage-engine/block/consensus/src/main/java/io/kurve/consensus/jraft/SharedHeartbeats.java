@@ -152,7 +152,7 @@ final class SharedHeartbeats {
     return message.flip();
   }
 
-  /** Of each of so many, empty where it has to be sent alone. */
+  /** Decodes {@code count} replies. A reply is empty if its heartbeat has to be sent alone. */
   private static List<Optional<ByteBuffer>> decode(ByteBuffer reply, int count) {
     List<Optional<ByteBuffer>> replies = new ArrayList<>(count);
     ByteBuffer left = reply.slice();

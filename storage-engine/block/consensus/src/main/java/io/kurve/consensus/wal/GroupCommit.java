@@ -58,7 +58,10 @@ final class GroupCommit {
   @GuardedBy("lock")
   private long outstandingBytes;
 
-  /** Of all reservations; what is committed in one is counted as outstanding instead. */
+  /**
+   * The bytes of all reservations. Bytes that are committed within one count as outstanding
+   * instead.
+   */
   @GuardedBy("lock")
   private long reservedBytes;
 
@@ -241,7 +244,7 @@ final class GroupCommit {
     }
   }
 
-  /** Of records. */
+  /** How many bytes of records fit in one frame. */
   int bytesInFrame() {
     return bounds.maxFrameBytes() - FrameHeader.BYTES;
   }

@@ -266,7 +266,7 @@ final class GroupState {
     }
   }
 
-  /** Of the entries that are still needed. */
+  /** The size of the entries that are still needed. */
   long bytes() {
     memory.lock();
     try {

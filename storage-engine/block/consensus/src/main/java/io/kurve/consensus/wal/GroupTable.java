@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 final class GroupTable {
   private static final HardState NO_PROMISE = new HardState(0, Optional.empty());
 
-  /** Of a record with a vote. */
+  /** The size of a tombstone record that carries a vote. */
   private static final int MAX_TOMBSTONE_BYTES = WalRecord.bytes(ReplicaIds.REPLICA_BYTES);
 
   private final NavigableMap<CopysetKey, GroupState> groups = new ConcurrentSkipListMap<>();

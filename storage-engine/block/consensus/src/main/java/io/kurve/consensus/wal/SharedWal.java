@@ -246,8 +246,8 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
   }
 
   /**
-   * Of the groups that keep the oldest part of the ring, as few as free, moved up together, at
-   * least twice what that takes; none when some other group is in the way.
+   * The fewest groups at the oldest end of the ring whose move frees at least twice the bytes that
+   * it copies. Empty if there are no such groups, or if a group that can't move is in the way.
    */
   public List<CopysetKey> worthMoving(Predicate<CopysetKey> movable) {
     List<Holder> holders = new ArrayList<>();

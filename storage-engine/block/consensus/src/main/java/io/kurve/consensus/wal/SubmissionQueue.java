@@ -15,7 +15,7 @@ final class SubmissionQueue {
   /** A submission that does not fit into the rest of a segment leaves that rest unused. */
   static final int SUBMISSION_BYTES = 256 << 10;
 
-  /** Of large commits in one frame, while small commits keep coming. */
+  /** The most bytes of large commits in one frame, while small commits keep coming. */
   static final int SHORT_FRAME_BYTES = 512 << 10;
 
   /** After so many frames without a small commit, long frames save syncs again. */

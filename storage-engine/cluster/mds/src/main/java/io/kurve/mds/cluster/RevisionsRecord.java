@@ -35,7 +35,7 @@ public record RevisionsRecord(long base, List<Gap> unknown) implements StoredRec
     return new RevisionsRecord(revision + LEAP, List.of());
   }
 
-  /** Of a store that goes on with what another one held at this revision. */
+  /** The record for a store that continues from another store's contents at this revision. */
   public RevisionsRecord continuedFrom(long revision) {
     List<Gap> gaps = new ArrayList<>(unknown);
     gaps.add(new Gap(revision, revision + LEAP));

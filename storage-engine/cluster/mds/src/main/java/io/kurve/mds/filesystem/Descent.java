@@ -43,7 +43,7 @@ public record Descent(
    */
   public record Replaced(long fileSystem, String requestId) {}
 
-  /** Of a file system that a recovery has found only as volumes. */
+  /** The descent of a file system that a recovery has found only as volumes. */
   static Descent of(Ancestry copy) {
     return new Descent(
         copy.cloned(),

@@ -32,7 +32,7 @@ public final class HostReports {
     }
   }
 
-  /** Of the hosts that are running, by name. */
+  /** The reports of the hosts that are running, ordered by name. */
   Stream<HostReport> current() {
     return within(CURRENT_FOR);
   }

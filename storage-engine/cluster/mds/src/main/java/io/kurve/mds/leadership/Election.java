@@ -39,7 +39,7 @@ public final class Election {
 
   private static final int MAX_LEASE_DOUBLINGS = 2;
 
-  /** Of ten usual leases. */
+  /** The number of keep-alives in ten leases of the usual length. */
   private static final int CALM_KEEP_ALIVES = 40;
 
   private final EventLoop loop;

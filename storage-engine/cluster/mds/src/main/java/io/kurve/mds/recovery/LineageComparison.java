@@ -64,7 +64,7 @@ final class LineageComparison {
     /** The snapshots that clones name as their origin. */
     final NavigableSet<Long> needed = new TreeSet<>();
 
-    /** Of the copysets that hold chunks of the volume. */
+    /** The lowest epoch among the copysets that hold chunks of the volume. */
     long lowestEpoch = Long.MAX_VALUE;
   }
 

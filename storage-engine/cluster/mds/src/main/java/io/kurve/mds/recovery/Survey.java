@@ -74,7 +74,7 @@ final class Survey {
 
     final Set<Lineage> lineages = new LinkedHashSet<>();
 
-    /** Of the copysets that hold chunks of the volume. */
+    /** The lowest epoch among the copysets that hold chunks of the volume. */
     long lowestEpoch = Long.MAX_VALUE;
 
     /** The index after the last chunk that the image maps. */

@@ -2,7 +2,7 @@ package io.kurve.mds.topology;
 
 /** How many copysets a pool gets, and how many replicas a disk takes. */
 public final class CopysetCounts {
-  /** Of a new pool. */
+  /** The number of copysets in a new pool. */
   public static final int INITIAL = 16;
 
   /**

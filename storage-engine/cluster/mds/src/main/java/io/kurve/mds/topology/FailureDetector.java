@@ -202,7 +202,7 @@ public final class FailureDetector {
         : Optional.ofNullable(last.copysets().get(copyset));
   }
 
-  /** Of the last heartbeat, or of the registration if there was none. */
+  /** The time of the disk's last heartbeat, or of its registration if it has sent none. */
   public Instant lastHeard(ChunkserverRecord disk) {
     Heard found = heard.get(disk.id());
     return found == null ? disk.registered() : found.at();

@@ -244,8 +244,8 @@ public final class Heartbeats {
   }
 
   /**
-   * Of a replica that belongs there, and not of an earlier one at the same place, that was removed:
-   * such a report was made before the store had seen that it belongs there again.
+   * Whether the report is about the replica that belongs on this disk now. A report about an
+   * earlier, removed replica was made before the store had seen the copyset's latest change.
    */
   private boolean counts(ChunkserverReport report, CopysetKey copyset) {
     return topologyTable.belongs(report.replica(), copyset)

@@ -336,7 +336,9 @@ public final class Registry implements ChunkserverRegistry {
     return clusterTable.isRecovering() && !newcomer.durableIndexes().containsKey(copyset);
   }
 
-  /** Of its replicas those of earlier generations; but for the one that a copyset goes on with. */
+  /**
+   * The newcomer's replicas of earlier generations, except one from which its copyset continues.
+   */
   private Set<CopysetKey> superseded(Newcomer newcomer) {
     return newcomer.durableIndexes().keySet().stream()
         .filter(held ->

@@ -103,7 +103,7 @@ public final class MasterKeyWatch {
     task.start();
   }
 
-  /** Of the keys that volumes need, as the last check has found them. */
+  /** The problems that the last check found with the master keys that volumes need. */
   public Map<MasterKeyName, KurveException> problems() {
     return problems;
   }

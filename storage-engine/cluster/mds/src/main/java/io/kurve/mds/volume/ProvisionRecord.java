@@ -33,7 +33,7 @@ public record ProvisionRecord(
     publications = List.copyOf(publications);
   }
 
-  /** Of a volume that never had a publication. */
+  /** The record of a volume that was never published. */
   public static ProvisionRecord first(VolumeId volume, Optional<Duration> retention) {
     return new ProvisionRecord(volume, retention, false, 0, List.of());
   }

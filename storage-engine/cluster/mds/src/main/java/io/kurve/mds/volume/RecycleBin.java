@@ -59,7 +59,7 @@ public final class RecycleBin {
   private final Supplier<Stream<Item>> fileSystems;
   private boolean ticking;
 
-  /** Of the retention clock, at the last look: its record follows a little later. */
+  /** The retention clock's time at the last check. The clock's record follows a little later. */
   private long reachedMillis;
 
   private long lastNanos;

@@ -130,7 +130,9 @@ public final class VolumeSpace {
     return Math.ceilDiv(size, 5);
   }
 
-  /** Of the largest volume that would not be refused; none before the pool is founded. */
+  /**
+   * The size of the largest volume that would be accepted; zero before the pool is bootstrapped.
+   */
   public long availableBytes() {
     long capacity = capacityBytes();
     long most = Math.clamp(policy().limitBytes(capacity) - committedBytes(), 0, capacity);

@@ -178,7 +178,7 @@ public final class VolumeTable implements Table {
     return Optional.ofNullable(keys.get(volume));
   }
 
-  /** Of all encrypted volumes, by id. */
+  /** The keys of all encrypted volumes, ordered by volume id. */
   public Collection<VolumeKeyRecord> keys() {
     return Collections.unmodifiableCollection(keys.values());
   }

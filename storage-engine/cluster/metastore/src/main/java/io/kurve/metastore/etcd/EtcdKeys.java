@@ -53,7 +53,7 @@ final class EtcdKeys {
     return new Range(bytes(key), GetOption.DEFAULT);
   }
 
-  /** Of the keys with the prefix, the one that was created first. */
+  /** A query for the earliest created key with this prefix. */
   Range oldest(String prefix) {
     return new Range(
         bytes(prefix),

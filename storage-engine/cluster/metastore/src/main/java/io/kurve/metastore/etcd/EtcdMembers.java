@@ -288,7 +288,10 @@ final class EtcdMembers implements AutoCloseable {
     kept.remove(connection.place, connection);
   }
 
-  /** Of several calls that fail on the same connection, only the first moves on. */
+  /**
+   * Switches to the next connection. If several calls fail on one connection, only the first
+   * switches.
+   */
   private synchronized void moveOn(Connection failed, int next) {
     if (closed || !failed.equals(current)) {
       return;

@@ -142,7 +142,7 @@ final class SealedPendingFile implements PendingFile {
 
   /** Reads the records in order. */
   private final class Records {
-    /** Of the next record, in the slice and in the file. */
+    /** The next record's offset in the slice; {@link #position} is its position in the file. */
     int offset;
 
     private long position;

@@ -30,7 +30,7 @@ public final class PendingSlice {
   public final PendingFile content;
   public final long begunNanos;
 
-  /** Of the last part so far. Only the file's writer uses it. */
+  /** The running checksum of the last part. Only the file's writer uses it. */
   public final CRC32C checksum;
 
   public Stage stage = Stage.OPEN;

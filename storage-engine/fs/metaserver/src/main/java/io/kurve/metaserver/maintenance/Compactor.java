@@ -100,7 +100,10 @@ final class Compactor {
     afterEach = listener;
   }
 
-  /** Of all the ids for compaction that were used, only these can still be committed. */
+  /**
+   * Whether a running compaction writes this slice. No other id that compaction has used can still
+   * be committed.
+   */
   boolean isWriting(SliceId slice) {
     return running.values().stream().anyMatch(one -> one.id().equals(slice));
   }

@@ -31,7 +31,7 @@ public final class DeadSlices {
     return List.copyOf(checksums).hashCode();
   }
 
-  /** Of the remaining bytes. The buffer's position does not move. */
+  /** The digest of the remaining bytes. The buffer's position does not move. */
   public static int digest(ByteBuffer content) {
     List<Integer> checksums = new ArrayList<>();
     for (int at = content.position(); at < content.limit(); at += FileLimits.CHECKSUM_BYTES) {

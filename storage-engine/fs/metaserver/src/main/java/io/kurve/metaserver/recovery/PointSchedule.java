@@ -20,10 +20,10 @@ final class PointSchedule {
   private Instant lastPoint;
   private Instant nextTry = Instant.MIN;
 
-  /** Of the oldest change that no point has. */
+  /** The time of the oldest change that is in no recovery point. */
   private Optional<Instant> unsavedSince;
 
-  /** Of the oldest change that the latest attempt may lack. */
+  /** The time of the oldest change that the latest attempt may lack. */
   private Optional<Instant> changedSinceAttempt = Optional.empty();
 
   /**

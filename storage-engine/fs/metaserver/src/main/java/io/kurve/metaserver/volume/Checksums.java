@@ -11,7 +11,7 @@ public final class Checksums {
     return of(ByteBuffer.wrap(content));
   }
 
-  /** Of the remaining bytes. The buffer's position does not move. */
+  /** The checksum of the remaining bytes. The buffer's position does not move. */
   public static int of(ByteBuffer content) {
     CRC32C checksum = new CRC32C();
     checksum.update(content.duplicate());

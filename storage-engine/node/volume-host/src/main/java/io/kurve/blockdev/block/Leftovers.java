@@ -36,7 +36,7 @@ public final class Leftovers {
   private final DeviceLinks links;
   private final Path mountsDirectory;
 
-  /** Of the dead host, and served on by this one. */
+  /** The attachments of the dead host that this host continues to serve. */
   private final Set<AttachmentId> inherited = new TreeSet<>();
 
   public Leftovers(Posix posix, LoopDevices loops, DeviceLinks links, Path mountsDirectory) {
@@ -59,7 +59,8 @@ public final class Leftovers {
   }
 
   /**
-   * Of a mount namespace that has ended with its container, the kernel tells the file's name alone.
+   * If a mount namespace has ended with its container, the kernel reports only the backing file's
+   * name, without its directory.
    */
   private boolean isLeftOver(Path backingFile) {
     if (backingFile.getNameCount() == 1) {

@@ -228,7 +228,7 @@ final class DataRequests {
     }
   }
 
-  /** Of a successor: what the kernel had no answer to has come again, all of it. */
+  /** Called in a successor once the kernel has resent all its unanswered requests. */
   void allAskedAgain() {
     flights.allAskedAgain();
     volume.allAskedAgain();

@@ -65,7 +65,9 @@ public final class FlightTable {
 
   private final ArrayDeque<Integer> free = new ArrayDeque<>(SLOTS);
 
-  /** Of a predecessor, and not asked for again yet: slots by the kernel's number. */
+  /**
+   * The slots of a predecessor's requests that were not resent yet, by the kernel's request number.
+   */
   private final Map<Long, Integer> unclaimed = new TreeMap<>();
 
   private FlightTable(MemorySegment memory) {
@@ -160,7 +162,7 @@ public final class FlightTable {
     }
   }
 
-  /** Of all requests that change nothing. */
+  /** The flight that all requests share that change nothing. */
   Flight reads() {
     return reads;
   }

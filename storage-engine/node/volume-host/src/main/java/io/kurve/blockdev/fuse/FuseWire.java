@@ -159,12 +159,12 @@ final class FuseWire {
     return request.getString(IN_HEADER_BYTES, StandardCharsets.UTF_8);
   }
 
-  /** Of READ, WRITE, READDIR and FALLOCATE. */
+  /** The offset field of READ, WRITE, READDIR and FALLOCATE. */
   static long offset(MemorySegment request) {
     return request.get(JAVA_LONG_UNALIGNED, IN_HEADER_BYTES + 8);
   }
 
-  /** Of READ, WRITE and READDIR. */
+  /** The size field of READ, WRITE and READDIR. */
   static int size(MemorySegment request) {
     return request.get(JAVA_INT_UNALIGNED, IN_HEADER_BYTES + 16);
   }

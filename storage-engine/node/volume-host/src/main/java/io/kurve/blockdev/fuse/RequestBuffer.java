@@ -23,7 +23,7 @@ import java.nio.ByteBuffer;
  * </pre>
  */
 final class RequestBuffer {
-  /** Of a request, before the payload of a WRITE. */
+  /** The bytes of a WRITE request that come before its payload. */
   static final int HEAD_BYTES = FuseWire.IN_HEADER_BYTES + FuseWire.WRITE_IN_BYTES;
 
   private static final int PAGE_BYTES = 4096;

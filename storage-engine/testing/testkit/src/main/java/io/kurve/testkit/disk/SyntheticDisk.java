@@ -81,7 +81,7 @@ public final class SyntheticDisk implements Disk {
       }
     }
 
-    /** Of the whole disk. */
+    /** The number of syncs of the whole disk. */
     public long syncs() {
       synchronized (SyntheticDisk.this) {
         return syncs;

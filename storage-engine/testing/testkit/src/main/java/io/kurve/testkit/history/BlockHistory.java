@@ -43,7 +43,7 @@ public final class BlockHistory {
   private final byte[] beginning;
   private final List<Event> events = new ArrayList<>();
 
-  /** Of a block that was never written. */
+  /** The history of a block that was never written. */
   public BlockHistory(int blockBytes) {
     this(new byte[blockBytes]);
   }

@@ -53,7 +53,7 @@ public abstract class MetaStoreContract {
   /** Lets this much time pass for the store's leases. */
   protected abstract void pass(Duration time);
 
-  /** Of the lease whose end is waited for, in steps of six tenths. */
+  /** The duration of the lease whose expiry a test awaits, in steps of six tenths of it. */
   protected Duration leaseTime() {
     return Duration.ofSeconds(10);
   }

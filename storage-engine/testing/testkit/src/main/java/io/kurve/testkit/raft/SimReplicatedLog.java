@@ -152,7 +152,7 @@ public final class SimReplicatedLog<R> implements ReplicatedLog<R> {
     stopLeading();
   }
 
-  /** Of the leader of a term. */
+  /** Notes a message from the leader of a term. */
   void hear(long term, ReplicaId from) {
     if (term > standing.term()) {
       newTerm(term);

@@ -10,7 +10,9 @@ final class CpuTime {
   private static final int USER_TIME = 11;
   private static final int SYSTEM_TIME = 12;
 
-  /** Of /proc's clock ticks; 100 a second on every Linux that Java runs on. */
+  /**
+   * The length of a clock tick in /proc, which has 100 a second on every Linux that Java runs on.
+   */
   private static final long TICK_MICROS = 10_000;
 
   private final List<Long> pids;

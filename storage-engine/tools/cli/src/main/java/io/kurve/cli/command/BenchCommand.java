@@ -199,7 +199,10 @@ public final class BenchCommand implements Callable<Integer> {
     return new KurveException(ErrorCode.INVALID_ARGUMENT, what, cure);
   }
 
-  /** Of a playground's servers; elsewhere their time can't be seen from here. */
+  /**
+   * The process ids of a playground's servers. The CPU time of other clusters can't be seen from
+   * here.
+   */
   private List<Long> serverPids() {
     Layout layout = new Layout(cluster.playgroundDirectory().toAbsolutePath().normalize());
     return Settings.read(layout.directory())

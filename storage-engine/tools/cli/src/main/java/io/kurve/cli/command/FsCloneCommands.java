@@ -100,7 +100,8 @@ final class FsCloneCommands {
     }
 
     /**
-     * Of the clone and the file systems that it has replaced, those that are still being flattened.
+     * The file systems that are still being flattened, among the clone and those that it has
+     * replaced.
      */
     private static List<SharedFileSystem> unfinished(FileSystems mds, SharedFileSystem clone) {
       Stream<SharedFileSystem> replaced =

@@ -69,7 +69,7 @@ record Resource(JsonNode json) {
     return has("/metadata/deletionTimestamp");
   }
 
-  /** Of a pod. */
+  /** Whether this pod has ended. */
   boolean hasEnded() {
     return text("/status/phase").matches("Succeeded|Failed");
   }
@@ -79,12 +79,12 @@ record Resource(JsonNode json) {
         && condition("Ready").filter(ready -> ready.text("/status").equals("True")).isPresent();
   }
 
-  /** Of a pod or a VolumeAttachment; empty for a pod that is not scheduled. */
+  /** The node of a pod or a VolumeAttachment; empty for a pod that is not scheduled. */
   String node() {
     return text("/spec/nodeName");
   }
 
-  /** Of one of Kurve's pods: the operator's and the chart's have different labels. */
+  /** The role of one of Kurve's pods. The operator and the chart put it in different labels. */
   String role() {
     return label("kurve.io/role") + label("app.kubernetes.io/component");
   }
