@@ -73,7 +73,7 @@ final class StandbyVolume implements AutoCloseable {
   }
 
   /**
-   * Only a shared volume has any.
+   * The other attachments that are not fenced. Only a shared volume can have such attachments.
    *
    * @throws KurveException FENCED if another command has taken the volume
    */
