@@ -24,13 +24,13 @@ final class DirectoryNames {
   private final NavigableMap<Long, NameState> byCookie = new TreeMap<>();
 
   /** All names up to this cookie are known. */
-  private long listedUpTo;
+  private long listedUpToCookie;
 
   /** The sequence number of the mount's latest change. Older replies are out of date. */
-  private long changedAt;
+  private long changeSequence;
 
-  DirectoryNames(long since) {
-    this.changedAt = since;
+  DirectoryNames(long grantSequence) {
+    this.changeSequence = grantSequence;
   }
 
   int size() {
@@ -50,7 +50,7 @@ final class DirectoryNames {
   }
 
   boolean isComplete() {
-    return listedUpTo == COMPLETE;
+    return listedUpToCookie == COMPLETE;
   }
 
   Collection<NameState> after(long cookie) {
@@ -58,13 +58,13 @@ final class DirectoryNames {
   }
 
   void lookedUp(NameState name, long sequence) {
-    if (sequence >= changedAt && !isComplete()) {
+    if (sequence >= changeSequence && !isComplete()) {
       byName.putIfAbsent(name.getName(), name);
     }
   }
 
   void listed(long afterCookie, DirectoryPage page, long sequence) {
-    if (sequence < changedAt) {
+    if (sequence < changeSequence) {
       return;
     }
     long end = afterCookie;
@@ -79,16 +79,16 @@ final class DirectoryNames {
                 .build());
       }
     }
-    if (afterCookie <= listedUpTo) {
-      listedUpTo = page.getLast() ? COMPLETE : Math.max(listedUpTo, end);
+    if (afterCookie <= listedUpToCookie) {
+      listedUpToCookie = page.getLast() ? COMPLETE : Math.max(listedUpToCookie, end);
     }
   }
 
   void changed(NameState name, long sequence) {
-    if (sequence < changedAt) {
+    if (sequence < changeSequence) {
       clear();
     } else {
-      changedAt = sequence;
+      changeSequence = sequence;
       put(name);
     }
   }
@@ -109,6 +109,6 @@ final class DirectoryNames {
   void clear() {
     byName.clear();
     byCookie.clear();
-    listedUpTo = 0;
+    listedUpToCookie = 0;
   }
 }

@@ -15,7 +15,7 @@ final class KernelLifetimes {
   /** The kernel starts a lifetime only when the calling program's thread next runs. */
   static final Duration MARGIN = Duration.ofMillis(250);
 
-  static final Duration SPAN = KernelCache.LIFETIME.plus(MARGIN);
+  static final Duration COUNTED_LIFETIME = KernelCache.LIFETIME.plus(MARGIN);
 
   /** A name in a directory. The empty name stands for an inode's attributes and its own names. */
   record Item(long inode, ByteString name) {
@@ -45,7 +45,7 @@ final class KernelLifetimes {
       endNanos.pollFirstEntry();
     }
     for (Item item : items) {
-      lastEndNanos = now + SPAN.toNanos();
+      lastEndNanos = now + COUNTED_LIFETIME.toNanos();
       endNanos.putLast(item, lastEndNanos);
     }
   }

@@ -46,10 +46,10 @@ public final class LeaseCache {
   private final LongSupplier nanoTime;
   private final Map<Long, Lease> leases = new HashMap<>();
   private long term;
-  private long endNanos;
+  private long expiryNanos;
 
   /** The sequence number at which a lease has last ended. An older reply may grant that lease. */
-  private long lastEnd;
+  private long lastDropSequence;
 
   private int nameCount;
 
@@ -68,14 +68,14 @@ public final class LeaseCache {
 
   /** Zero or less while the leases must not be used. */
   synchronized long nanosLeft() {
-    return term == 0 ? 0 : endNanos - nanoTime.getAsLong();
+    return term == 0 ? 0 : expiryNanos - nanoTime.getAsLong();
   }
 
   /** A lease counts from before its watch was sent, so it ends here first (F34). */
   synchronized void renew(long sentTerm, long grantedTerm, long sentNanos) {
     if (sentTerm == term) {
       term = grantedTerm;
-      endNanos = sentNanos + FileLimits.LEASE_TIME.toNanos();
+      expiryNanos = sentNanos + FileLimits.LEASE_TIME.toNanos();
     }
   }
 
@@ -83,7 +83,7 @@ public final class LeaseCache {
     if (endedTerm == term) {
       term = 0;
       leases.clear();
-      lastEnd = 0;
+      lastDropSequence = 0;
       nameCount = 0;
     }
   }
@@ -193,7 +193,7 @@ public final class LeaseCache {
   private void put(Attributes inode, long sequence) {
     Lease lease = leases.get(inode.getInode());
     if (lease == null) {
-      if (sequence >= lastEnd) {
+      if (sequence >= lastDropSequence) {
         leases.put(inode.getInode(), new Lease(inode, sequence));
       }
     } else if (sequence > lease.sequence) {
@@ -205,7 +205,7 @@ public final class LeaseCache {
   private void drop(long inode, long sequence) {
     update(inode, DirectoryNames::clear);
     Lease dropped = leases.remove(inode);
-    lastEnd = Math.max(lastEnd, dropped == null ? sequence : Math.max(sequence, dropped.sequence));
+    lastDropSequence = Math.max(lastDropSequence, dropped == null ? sequence : Math.max(sequence, dropped.sequence));
   }
 
   private void setParent(long inode, long parent, long sequence) {

@@ -27,7 +27,7 @@ public final class LeaseWatch {
 
   private final MountLeases leases;
   private final LeaseCache cache;
-  private final Lifetime lifetime;
+  private final Lifetime mount;
   private final Function<FileRequest.Builder, FileReply> metaserver;
   private final Path marker;
 
@@ -38,12 +38,12 @@ public final class LeaseWatch {
    */
   public LeaseWatch(
       MountLeases leases,
-      Lifetime lifetime,
+      Lifetime mount,
       Function<FileRequest.Builder, FileReply> metaserver,
       Path marker) {
     this.leases = leases;
     this.cache = leases.cache();
-    this.lifetime = lifetime;
+    this.mount = mount;
     this.metaserver = metaserver;
     this.marker = marker;
     if (Files.exists(marker)) {
@@ -61,7 +61,7 @@ public final class LeaseWatch {
     LeaseBudget.Share share = budget.newShare();
     try {
       leases.awaitNames();
-      var _ = lifetime.inFolder(() -> Files.write(marker, new byte[0]));
+      var _ = mount.inFolder(() -> Files.write(marker, new byte[0]));
       long term = watch(0, 0, share).getTerm();
       long agreed = 0;
       while (term != 0 && cache.term() == term) {
@@ -74,7 +74,7 @@ public final class LeaseWatch {
           "A mount works without leases for a minute, because {} cannot be written: {}",
           marker,
           e.toString());
-      lifetime.pause(Duration.ofMinutes(1));
+      mount.pause(Duration.ofMinutes(1));
     } catch (ErrnoException e) {
       LOG.debug("The mount in {} works without leases until its next term", marker.getParent(), e);
     } finally {
@@ -89,7 +89,7 @@ public final class LeaseWatch {
             .setAgreed(agreed)
             .setLifetimeMillis((int) Math.ceilDiv(leases.kernelNanosLeft(), 1_000_000))
             .setMaxLeases(share.limit(cache.size()));
-    long sentNanos = lifetime.nanoTime();
+    long sentNanos = mount.nanoTime();
     Notices reply =
         ErrnoException.check(
                 metaserver.apply(FileRequest.newBuilder().setLeaseTerm(term).setWatch(watch)))

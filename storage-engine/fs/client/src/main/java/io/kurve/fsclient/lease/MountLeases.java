@@ -31,25 +31,25 @@ import java.util.function.Supplier;
  */
 public final class MountLeases {
   /** Without this pause, a deployment would wait once for each directory. */
-  private static final Duration PAUSE_AFTER_A_WAIT = Duration.ofSeconds(5);
+  private static final Duration NO_LIFETIMES_AFTER_A_WAIT = Duration.ofSeconds(5);
 
-  private static final long SPAN_NANOS = KernelLifetimes.SPAN.toNanos();
+  private static final long COUNTED_LIFETIME_NANOS = KernelLifetimes.COUNTED_LIFETIME.toNanos();
   private static final long MARGIN_NANOS = KernelLifetimes.MARGIN.toNanos();
 
-  private final Lifetime lifetime;
+  private final Lifetime clock;
   private final LeaseCache cache;
-  private final KernelLifetimes kernel;
-  private final ReentrantLock replying = new ReentrantLock();
+  private final KernelLifetimes lifetimes;
+  private final ReentrantLock replyLock = new ReentrantLock();
   private volatile LongPredicate invalidateAttributes = _ -> true;
   private volatile long noRepliesUntilNanos;
   private volatile long noLifetimesUntilNanos;
 
-  public MountLeases(Lifetime lifetime) {
-    this.lifetime = lifetime;
-    this.cache = new LeaseCache(lifetime::nanoTime);
-    this.kernel = new KernelLifetimes(lifetime::nanoTime);
-    this.noRepliesUntilNanos = lifetime.nanoTime();
-    this.noLifetimesUntilNanos = lifetime.nanoTime();
+  public MountLeases(Lifetime clock) {
+    this.clock = clock;
+    this.cache = new LeaseCache(clock::nanoTime);
+    this.lifetimes = new KernelLifetimes(clock::nanoTime);
+    this.noRepliesUntilNanos = clock.nanoTime();
+    this.noLifetimesUntilNanos = clock.nanoTime();
   }
 
   public LeaseCache cache() {
@@ -62,7 +62,7 @@ public final class MountLeases {
 
   /** If so, the kernel may reach the inode without a lookup, and needs current attributes. */
   public boolean hasLifetime(long inode) {
-    return kernel.nanosLeft(Item.of(inode)) > 0;
+    return lifetimes.nanosLeft(Item.of(inode)) > 0;
   }
 
   /** Sends a request within the present term, and caches what the reply leases. */
@@ -77,12 +77,12 @@ public final class MountLeases {
     Item from = new Item(rename.getParent(), rename.getName());
     Item to = new Item(rename.getNewParent(), rename.getNewName());
     boolean exchanges = new RenameFlags(rename.getFlags()).exchanges();
-    long movedNanos = betweenReplies(() -> kernel.beginRename(from, to, exchanges));
+    long movedNanos = betweenReplies(() -> lifetimes.beginRename(from, to, exchanges));
     request.setRenamedLifetimeMillis((int) Math.ceilDiv(movedNanos, 1_000_000));
     try {
       return exchange(request.build(), send);
     } finally {
-      kernel.endRename(from, to);
+      lifetimes.endRename(from, to);
     }
   }
 
@@ -105,24 +105,24 @@ public final class MountLeases {
         && !request.hasCommit()
         && !request.hasAppend()
         && !request.hasBatch()) {
-      ownChange(request, reply.getLeases());
+      applyOwnChange(request, reply.getLeases());
     }
     return reply;
   }
 
-  private void ownChange(FileRequest request, LeaseUpdate update) {
+  private void applyOwnChange(FileRequest request, LeaseUpdate update) {
     update.getInodesList().forEach(inode -> invalidate(inode.getInode()));
     update.getEndedList().forEach(this::invalidate);
     if (!request.hasRename()) {
       // The kernel gives such a name no lifetime, whatever the name had before.
-      update.getNamesList().forEach(name -> kernel.end(new Item(name.getParent(), name.getName())));
+      update.getNamesList().forEach(name -> lifetimes.end(new Item(name.getParent(), name.getName())));
     }
   }
 
   /** Returns false if the kernel may be about to cache an earlier reply's attributes. */
   private boolean invalidate(long inode) {
-    long left = kernel.nanosLeft(Item.of(inode));
-    return left == 0 || invalidateAttributes.test(inode) || left < SPAN_NANOS - MARGIN_NANOS;
+    long left = lifetimes.nanosLeft(Item.of(inode));
+    return left == 0 || invalidateAttributes.test(inode) || left < COUNTED_LIFETIME_NANOS - MARGIN_NANOS;
   }
 
   /** Returns when the mount can agree to the notices. Waits for no request (F40). */
@@ -132,24 +132,24 @@ public final class MountLeases {
         betweenReplies(() ->
             notices.stream()
                 .filter(notice -> !notice.getName().isEmpty())
-                .mapToLong(notice -> kernel.nanosLeft(awaitedBy(notice)))
+                .mapToLong(notice -> lifetimes.nanosLeft(awaitedBy(notice)))
                 .max()
                 .orElse(0));
-    List<Long> unknown = new ArrayList<>();
+    List<Long> invalidateAgain = new ArrayList<>();
     for (Notice notice : notices) {
       // An invalidation makes the kernel discard a running GETATTR, which a seek may depend on.
       if (notice.hasAccessed() && isOpen.test(notice.getInode())) {
         continue;
       }
       if (!invalidate(notice.getInode()) && !notice.hasAccessed()) {
-        unknown.add(notice.getInode());
+        invalidateAgain.add(notice.getInode());
       }
     }
-    long waitNanos = Math.max(nameNanos, unknown.isEmpty() ? 0 : MARGIN_NANOS);
+    long waitNanos = Math.max(nameNanos, invalidateAgain.isEmpty() ? 0 : MARGIN_NANOS);
     if (waitNanos > 0) {
-      noLifetimesUntilNanos = lifetime.nanoTime() + waitNanos + PAUSE_AFTER_A_WAIT.toNanos();
+      noLifetimesUntilNanos = clock.nanoTime() + waitNanos + NO_LIFETIMES_AFTER_A_WAIT.toNanos();
       pause(waitNanos);
-      unknown.forEach(this::invalidate);
+      invalidateAgain.forEach(this::invalidate);
     }
   }
 
@@ -166,11 +166,11 @@ public final class MountLeases {
   /** Until all that the kernel has cached under leases has expired. */
   long kernelNanosLeft() {
     return betweenReplies(
-        () -> Math.max(kernel.nanosLeft(), noRepliesUntilNanos - lifetime.nanoTime()));
+        () -> Math.max(lifetimes.nanosLeft(), noRepliesUntilNanos - clock.nanoTime()));
   }
 
   public void awaitNames(long directory) {
-    pause(betweenReplies(() -> kernel.nanosLeft(Item.anyNameIn(directory))));
+    pause(betweenReplies(() -> lifetimes.nanosLeft(Item.anyNameIn(directory))));
   }
 
   void awaitNames() {
@@ -188,25 +188,25 @@ public final class MountLeases {
 
   /** Waits until {@link #tryReply} may succeed again. */
   public void awaitReplies() {
-    pause(noRepliesUntilNanos - lifetime.nanoTime());
+    pause(noRepliesUntilNanos - clock.nanoTime());
   }
 
   void withholdReplies() {
-    noRepliesUntilNanos = lifetime.nanoTime() + SPAN_NANOS;
+    noRepliesUntilNanos = clock.nanoTime() + COUNTED_LIFETIME_NANOS;
   }
 
   /** Returns false, and runs nothing, while replies are withheld. */
   public boolean tryReply(Consumer<Reply> send) {
     return betweenReplies(() -> {
-      long now = lifetime.nanoTime();
+      long now = clock.nanoTime();
       if (now - noRepliesUntilNanos < 0) {
         return false;
       }
-      long spareNanos = cache.nanosLeft() - SPAN_NANOS;
+      long spareNanos = cache.nanosLeft() - COUNTED_LIFETIME_NANOS;
       Reply reply = new Reply(spareNanos > MARGIN_NANOS && now - noLifetimesUntilNanos >= 0);
       send.accept(reply);
-      kernel.start(reply.given);
-      if (!reply.given.isEmpty() && lifetime.nanoTime() - now > spareNanos) {
+      lifetimes.start(reply.given);
+      if (!reply.given.isEmpty() && clock.nanoTime() - now > spareNanos) {
         withholdReplies();
       }
       return true;
@@ -214,17 +214,17 @@ public final class MountLeases {
   }
 
   private <T> T betweenReplies(Supplier<T> work) {
-    replying.lock();
+    replyLock.lock();
     try {
       return work.get();
     } finally {
-      replying.unlock();
+      replyLock.unlock();
     }
   }
 
   private void pause(long nanos) {
     if (nanos > 0) {
-      lifetime.pause(Duration.ofNanos(nanos));
+      clock.pause(Duration.ofNanos(nanos));
     }
   }
 
@@ -246,7 +246,7 @@ public final class MountLeases {
         return Optional.empty();
       }
       // Before the attributes are read, so that a concurrent change by this mount invalidates them.
-      kernel.start(List.of(Item.of(inode)));
+      lifetimes.start(List.of(Item.of(inode)));
       given.add(Item.of(inode));
       return cache.attributes(inode);
     }
@@ -257,7 +257,7 @@ public final class MountLeases {
     public Optional<Attributes> name(
         long parent, ByteString name, Function<Long, Optional<Attributes>> target) {
       Item item = new Item(parent, name);
-      if (!givesLifetimes || kernel.isBeingRenamed(item)) {
+      if (!givesLifetimes || lifetimes.isBeingRenamed(item)) {
         return Optional.empty();
       }
       Optional<Attributes> found =

@@ -19,8 +19,8 @@ final class TailExchange {
   private final Ledger ledger;
   private final LoggedTail tail;
   private final Function<FileRequest, FileReply> metaserver;
-  private final ReentrantLock reporting = new ReentrantLock();
-  private final AtomicLong reports = new AtomicLong();
+  private final ReentrantLock reportLock = new ReentrantLock();
+  private final AtomicLong completedReports = new AtomicLong();
 
   /** A copy, so that a request needs no lock. */
   private volatile HeldTail held;
@@ -44,20 +44,20 @@ final class TailExchange {
   /** Each repetition follows a failover. */
   FileReply call(FileRequest request, boolean acceptsEarlyReply) {
     while (true) {
-      long reportsBefore = reports.get();
+      long reportsBefore = completedReports.get();
       FileReply reply =
           metaserver.apply(
               request.toBuilder()
                   .setHeldTail(held.toBuilder().setAcceptsEarlyReply(acceptsEarlyReply))
                   .build());
       if (reply.getWantsTail() != 0) {
-        reporting.lock();
+        reportLock.lock();
         try {
-          if (reports.get() == reportsBefore) {
+          if (completedReports.get() == reportsBefore) {
             report(request, reply.getWantsTail());
           }
         } finally {
-          reporting.unlock();
+          reportLock.unlock();
         }
       } else if (!reply.hasTail() || tryLog(reply.getTail())) {
         return reply;
@@ -103,6 +103,6 @@ final class TailExchange {
           "mount the file system again");
     }
 
-    reports.incrementAndGet();
+    completedReports.incrementAndGet();
   }
 }

@@ -16,11 +16,11 @@ public final class LeaseConflict extends RuntimeException {
   final transient Change change;
 
   /** Inodes that will probably change next, and are recalled in the same round trip. */
-  final transient List<Long> following;
+  final transient List<Long> likelyNext;
 
-  LeaseConflict(Change change, List<Long> following) {
+  LeaseConflict(Change change, List<Long> likelyNext) {
     super(null, null, false, false);
     this.change = change;
-    this.following = following;
+    this.likelyNext = likelyNext;
   }
 }

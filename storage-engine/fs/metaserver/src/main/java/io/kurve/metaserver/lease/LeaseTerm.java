@@ -48,7 +48,7 @@ final class LeaseTerm {
   private final SequencedSet<Long> leased = new LinkedHashSet<>();
   private final Map<Long, Recall> recalled = new HashMap<>();
   private final Deque<Queued> unanswered = new ArrayDeque<>();
-  private CompletableFuture<Boolean> watch = CompletableFuture.completedFuture(true);
+  private CompletableFuture<Boolean> openWatch = CompletableFuture.completedFuture(true);
   private long sequence;
   private long agreed;
   private int maxLeases;
@@ -118,16 +118,16 @@ final class LeaseTerm {
   }
 
   /** The kernel keeps a name's lifetime across a rename, even into a directory without a lease. */
-  void renamedTo(NameState name, Duration lifetime) {
+  void renamedTo(NameState name, Duration kernelLifetime) {
     if (!holds(name.getParent())) {
       Recall recall = recallOf(name.getParent());
       recall.notices.remove(name.getName());
-      extend(recall, lifetime);
+      extend(recall, kernelLifetime);
     }
   }
 
-  private void extend(Recall recall, Duration lifetime) {
-    long end = loop.nanoTime() + lifetime.toNanos();
+  private void extend(Recall recall, Duration kernelLifetime) {
+    long end = loop.nanoTime() + kernelLifetime.toNanos();
     if (end - recall.namesEndNanos > 0) {
       recall.namesEndNanos = end;
     }
@@ -145,14 +145,14 @@ final class LeaseTerm {
   }
 
   /** Takes the mount's agreements, and frees an eighth of its limit for new leases. */
-  void heard(Watch request, Duration lifetime) {
+  void applyWatch(Watch request, Duration kernelLifetime) {
     while (!unanswered.isEmpty()
         && unanswered.getFirst().notice().getSequence() <= request.getAgreed()) {
       Notice notice = unanswered.remove().notice();
       agreed = notice.getSequence();
       Recall recall = recalled.get(notice.getInode());
       if (recall != null && recall.firstNotice == agreed) {
-        extend(recall, lifetime);
+        extend(recall, kernelLifetime);
       }
     }
     long now = loop.nanoTime();
@@ -174,7 +174,7 @@ final class LeaseTerm {
   CompletionStage<Notices> awaitNotices(Duration timeout) {
     wake();
     CompletableFuture<Boolean> woken = new CompletableFuture<>();
-    watch = woken;
+    openWatch = woken;
     EventLoop.Timer timer = loop.schedule(timeout, () -> woken.complete(true));
     if (!unanswered.isEmpty()) {
       wake();
@@ -192,7 +192,7 @@ final class LeaseTerm {
   }
 
   void wake() {
-    watch.complete(true);
+    openWatch.complete(true);
   }
 
   void end() {

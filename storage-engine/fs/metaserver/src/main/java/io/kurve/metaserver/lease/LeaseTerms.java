@@ -38,7 +38,7 @@ public final class LeaseTerms {
   private static final int LEASE_BYTES = 96;
 
   /** Allows for a mount whose clock runs slower. */
-  private static final Duration HELD = FileLimits.LEASE_TIME.plusMillis(100);
+  private static final Duration TERM_TIMEOUT = FileLimits.LEASE_TIME.plusMillis(100);
 
   private static final Duration WATCH_TIME = Duration.ofSeconds(1);
   private static final Duration MAX_NOTICE_AGE = Duration.ofSeconds(2);
@@ -63,7 +63,7 @@ public final class LeaseTerms {
     this.random = random;
     this.budget = budget;
     this.busy = new BusyInodes(loop::nanoTime);
-    this.inheritedEndNanos = loop.nanoTime() + HELD.toNanos();
+    this.inheritedEndNanos = loop.nanoTime() + TERM_TIMEOUT.toNanos();
   }
 
   public static LeaseBudget budgetForHeap(long heapBytes) {
@@ -89,12 +89,12 @@ public final class LeaseTerms {
       LeaseTerm term =
           new LeaseTerm(random.nextLong() | 1, request.getSession(), loop, budget.newShare());
       terms.put(term.id, term);
-      term.heard(request.getWatch(), Duration.ZERO);
+      term.applyWatch(request.getWatch(), Duration.ZERO);
       return renew(term, Duration.ZERO, reply);
     }
     Optional<LeaseTerm> found = of(request);
     found.ifPresent(term -> {
-      term.heard(request.getWatch(), lifetime(request.getWatch().getLifetimeMillis()));
+      term.applyWatch(request.getWatch(), kernelLifetime(request.getWatch().getLifetimeMillis()));
       endTermsBefore(term);
       retryUnblocked();
     });
@@ -106,12 +106,12 @@ public final class LeaseTerms {
                 reply.toBuilder().setErrno(Errno.ESTALE.number()).build()));
   }
 
-  static Duration lifetime(int millis) {
-    return Duration.ofMillis(Math.min(Integer.toUnsignedLong(millis), HELD.toMillis()));
+  static Duration kernelLifetime(int millis) {
+    return Duration.ofMillis(Math.min(Integer.toUnsignedLong(millis), TERM_TIMEOUT.toMillis()));
   }
 
   private CompletionStage<FileReply> renew(LeaseTerm term, Duration wait, FileReply reply) {
-    Optional.ofNullable(expiries.put(term.id, loop.schedule(HELD, () -> end(term))))
+    Optional.ofNullable(expiries.put(term.id, loop.schedule(TERM_TIMEOUT, () -> end(term))))
         .ifPresent(EventLoop.Timer::cancel);
     return term.awaitNotices(wait)
         .thenApply(notices -> reply.toBuilder().setNotices(notices).build());
@@ -171,7 +171,7 @@ public final class LeaseTerms {
     var _ = answered.whenComplete((_, _) -> inodes.forEach(busy::endWait));
     for (LeaseTerm term : all()) {
       if (blocks(term, change)) {
-        conflict.following.forEach(inode -> term.recall(inode, ByteString.EMPTY));
+        conflict.likelyNext.forEach(inode -> term.recall(inode, ByteString.EMPTY));
       }
     }
     if (mayHaveInheritedLeases()) {

@@ -67,7 +67,7 @@ public final class TransactionLeases {
     if (!changes.inodes().isEmpty() && !request.hasNoteAccesses()) {
       LeaseConflict.Change change = new LeaseConflict.Change(changes, ownTerm, inherited(records));
       if (terms.mustWait(change)) {
-        throw new LeaseConflict(change, following(records));
+        throw new LeaseConflict(change, likelyNext(records));
       }
       if (records.header().getFencedLeaseHolder() && !mayHaveFencedHolder(records)) {
         records.header().clearFencedLeaseHolder();
@@ -111,7 +111,7 @@ public final class TransactionLeases {
     return terms.all().stream().anyMatch(term -> records.session(term.session).isEmpty());
   }
 
-  private List<Long> following(Records records) {
+  private List<Long> likelyNext(Records records) {
     if (!request.hasRemove() || request.getRemove().getDirectory()) {
       return List.of();
     }
@@ -180,7 +180,7 @@ public final class TransactionLeases {
           .setInode(reply.getAttributes().getInode());
     }
     if (request.getRenamedLifetimeMillis() != 0) {
-      Duration lifetime = LeaseTerms.lifetime(request.getRenamedLifetimeMillis());
+      Duration lifetime = LeaseTerms.kernelLifetime(request.getRenamedLifetimeMillis());
       changes.names().forEach(name -> term.renamedTo(name, lifetime));
     }
 

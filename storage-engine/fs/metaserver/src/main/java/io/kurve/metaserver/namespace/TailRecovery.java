@@ -47,7 +47,7 @@ public final class TailRecovery implements FileMetadata {
   private final String uuid;
   private final Set<Long> awaited = new HashSet<>();
   private final CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
-  private Optional<FileReply> listing = Optional.empty();
+  private Optional<FileReply> sessionListing = Optional.empty();
   private EpochRecord previous = EpochRecord.getDefaultInstance();
   private CompletionStage<Boolean> appended = CompletableFuture.completedStage(true);
 
@@ -67,7 +67,7 @@ public final class TailRecovery implements FileMetadata {
   public CompletionStage<Set<Long>> run(byte[] key) {
     return namespace
         .call(FileRequest.newBuilder().setListSessions(Empty.getDefaultInstance()).build())
-        .thenAccept(reply -> listing = Optional.of(reply))
+        .thenAccept(reply -> sessionListing = Optional.of(reply))
         .thenCompose(_ -> namespace.transact(this::findHolders))
         .thenCompose(this::awaitReports)
         .thenCompose(_ -> appended)
@@ -108,8 +108,8 @@ public final class TailRecovery implements FileMetadata {
   private FileReply receive(FileRequest request) {
     // The endpoint lists the publications before it admits a node's report, which must not wait for
     // the disks.
-    if (request.hasListSessions() && listing.isPresent()) {
-      return listing.get();
+    if (request.hasListSessions() && sessionListing.isPresent()) {
+      return sessionListing.get();
     }
     long epoch = previous.getEpoch() + 1;
     if (!waitEnded.isDone() && request.hasHeldTail() && awaited.contains(request.getSession())) {

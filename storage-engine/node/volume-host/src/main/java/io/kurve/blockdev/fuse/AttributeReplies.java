@@ -41,7 +41,7 @@ record AttributeReplies(FileOperations files, KernelAttributes unleased, Directo
   FileAnswer created(Ticket ticket, Opened file) {
     Attributes made = file.attributes();
     return new WithAttributes(
-        grants -> FileReplies.created(file, admit(grants, ticket, made.getInode(), made)));
+        grants -> FileReplies.created(file, admitUnleased(grants, ticket, made.getInode(), made)));
   }
 
   FileAnswer listed(KernelRequest request, List<DirectoryEntry> entries) {
@@ -57,12 +57,12 @@ record AttributeReplies(FileOperations files, KernelAttributes unleased, Directo
         grants
             .attributes(file.getInode())
             .map(leased -> FileReplies.attributes(leased, isCacheable(node, leased)))
-            .orElseGet(() -> FileReplies.attributes(file, admit(grants, ticket, node, file))));
+            .orElseGet(() -> FileReplies.attributes(file, admitUnleased(grants, ticket, node, file))));
   }
 
   FileAnswer changed(Ticket ticket, long node, Attributes file) {
     return new WithAttributes(
-        grants -> FileReplies.attributes(file, admit(grants, ticket, node, file)));
+        grants -> FileReplies.attributes(file, admitUnleased(grants, ticket, node, file)));
   }
 
   private Optional<byte[]> leasedEntry(Grants grants, Place place) {
@@ -85,10 +85,10 @@ record AttributeReplies(FileOperations files, KernelAttributes unleased, Directo
       throw new ErrnoException(Errno.ENOENT);
     }
     long node = nodes.found(place, file.getInode(), Posix.isDirectory(file), ticket.moves());
-    return FileReplies.entry(node, file, admit(grants, ticket, node, file));
+    return FileReplies.entry(node, file, admitUnleased(grants, ticket, node, file));
   }
 
-  private boolean admit(Grants grants, Ticket ticket, long node, Attributes file) {
+  private boolean admitUnleased(Grants grants, Ticket ticket, long node, Attributes file) {
     return grants.allowsUnleased(file.getInode())
         && isCacheable(node, file)
         && unleased.admit(node, ticket.lockGrants());

@@ -16,7 +16,7 @@ final class KernelAttributes {
 
   private final LongConsumer invalidate;
   private final SequencedSet<Long> cached;
-  private long grants;
+  private long lockGrants;
 
   /**
    * @param inherited the inodes whose attributes a predecessor may have given to the kernel
@@ -28,12 +28,12 @@ final class KernelAttributes {
 
   /** Drawn before attributes are fetched. */
   synchronized long ticket() {
-    return grants;
+    return lockGrants;
   }
 
   /** Returns false if the kernel must not cache the attributes, as they may predate a grant. */
   synchronized boolean admit(long inode, long ticket) {
-    if (ticket != grants) {
+    if (ticket != lockGrants) {
       return false;
     }
     cached.addLast(inode);
@@ -50,7 +50,7 @@ final class KernelAttributes {
   }
 
   synchronized void lockGranted() {
-    grants++;
+    lockGrants++;
     cached.forEach(invalidate::accept);
     cached.clear();
   }
