@@ -7,12 +7,25 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 
-/** The inodes that get no lease, because a change waits for them or may well follow another. */
+/**
+ * The inodes that get no new lease for now. An inode is <em>busy</em> while a change of it waits
+ * for a recall, because new leases could hold up that change for ever. It is also busy for a second
+ * after another session has changed it, because the next change would probably recall the lease at
+ * once.
+ *
+ * <p>All calls are on the event loop.
+ */
 final class BusyInodes {
+  /** How long a change keeps an inode busy for the other sessions. */
   private static final Duration QUIET_TIME = Duration.ofSeconds(1);
 
   /**
-   * @param untilNanosForAuthor when the earlier changes of other sessions stop counting
+   * An inode's latest change.
+   *
+   * @param author the session that made the change
+   * @param untilNanos until when the inode is busy for all other sessions
+   * @param untilNanosForAuthor until when other sessions' earlier changes keep it busy for the
+   *     author
    */
   private record Change(long author, long untilNanos, long untilNanosForAuthor) {
     long untilNanosFor(long session) {
@@ -21,8 +34,11 @@ final class BusyInodes {
   }
 
   private final LongSupplier nanoTime;
-  // The oldest comes first.
+
+  /** The recent changes by inode, with the oldest first. */
   private final SequencedMap<Long, Change> changes = new LinkedHashMap<>();
+
+  /** For each inode, the number of changes that wait for a recall. */
   private final Map<Long, Integer> waitingChanges = new HashMap<>();
 
   BusyInodes(LongSupplier nanoTime) {

@@ -3,13 +3,20 @@ package io.kurve.metaserver.lease;
 import io.kurve.metaserver.records.VisibleChanges;
 import java.util.List;
 
-/** Discards a transaction that must wait for leases. It is an outcome, so it has no stack trace. */
+/**
+ * Thrown to discard a transaction that changes what another mount may still use under a lease.
+ * {@link LeaseTerms#recall} then recalls those leases, and runs the request again. A conflict is an
+ * ordinary outcome, so it has no stack trace.
+ */
 public final class LeaseConflict extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * @param ownTerm learns of the change from the reply, and needs no notice
-   * @param inherited the sessions that may hold leases of an earlier metaserver
+   * What the discarded transaction would have changed, and who must be waited for.
+   *
+   * @param ownTerm the caller's term, or 0. That term learns of the change from the reply, and
+   *     needs no notice.
+   * @param inherited the sessions that may still hold leases from an earlier metaserver
    */
   record Change(VisibleChanges changes, long ownTerm, List<Long> inherited) {}
 

@@ -24,25 +24,43 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The terms of one file system's mounts, and the changes that wait for them (ADR 207). Nothing is
- * stored. All calls are on the event loop.
+ * All leases of one file system. This class begins, renews and ends the mounts' terms, and holds
+ * back each change until every other holder of its inodes has agreed or expired (F35). The
+ * package's comment defines lease, term, watch and notice.
  *
  * <pre>
  *   mount A      lookup ... uses the answer again ...  drops it, agrees
  *   metaserver     grant                        notice /              \ rename runs again
  *   mount B                                    rename ....... waits .....
  * </pre>
+ *
+ * <p>Leases are not stored, so a new metaserver does not know which leases its predecessor granted.
+ * These <em>inherited</em> leases may cover any inode. All changes therefore wait until the
+ * inherited leases must have expired, or until every session that uses leases has reported their
+ * end by watching in a new term (F41).
+ *
+ * <p>All calls are on the event loop.
  */
 public final class LeaseTerms {
-  /** What one lease takes in the heap. */
+  /** The heap that one lease takes. */
   private static final int LEASE_BYTES = 96;
 
-  /** Allows for a mount whose clock runs slower. */
+  /**
+   * How long a term lasts after a renewal. It is longer than the mount counts, so that the leases
+   * end in the mount first even if the mount's clock runs slower (F34).
+   */
   private static final Duration TERM_TIMEOUT = FileLimits.LEASE_TIME.plusMillis(100);
 
+  /** How long a watch stays open if there is no notice. */
   private static final Duration WATCH_TIME = Duration.ofSeconds(1);
+
+  /**
+   * A mount that has not agreed to a notice within this time gets no further renewal, so that it
+   * cannot hold up a change for ever (F40).
+   */
   private static final Duration MAX_NOTICE_AGE = Duration.ofSeconds(2);
 
+  /** A change that waits for leases, and the task that runs its request again. */
   private record Waiting(LeaseConflict.Change change, Runnable retry) {}
 
   final BusyInodes busy;
@@ -50,14 +68,25 @@ public final class LeaseTerms {
   private final EventLoop loop;
   private final RandomSource random;
   private final LeaseBudget budget;
+
+  /** When all inherited leases have expired. */
   private final long inheritedEndNanos;
-  // By id. The oldest comes first.
+
+  /** The terms by id, with the oldest first. */
   private final Map<Long, LeaseTerm> terms = new LinkedHashMap<>();
+
+  /** For each term's id, the timer that ends the term unless a watch renews it. */
   private final Map<Long, EventLoop.Timer> expiries = new HashMap<>();
+
+  /** The sessions that have reported the end of their inherited leases. */
   private final Set<Long> withoutInheritedLeases = new HashSet<>();
+
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /** The predecessor must have given its last answer (F4). */
+  /**
+   * Starts the wait for inherited leases. The previous metaserver must already be unable to answer
+   * (F4), or it could still renew them.
+   */
   public LeaseTerms(EventLoop loop, RandomSource random, LeaseBudget budget) {
     this.loop = loop;
     this.random = random;
@@ -66,6 +95,7 @@ public final class LeaseTerms {
     this.inheritedEndNanos = loop.nanoTime() + TERM_TIMEOUT.toNanos();
   }
 
+  /** Returns the budget for all file systems of a metaserver, which is a sixteenth of its heap. */
   public static LeaseBudget budgetForHeap(long heapBytes) {
     return new LeaseBudget(heapBytes / 16 / LEASE_BYTES);
   }
@@ -74,6 +104,7 @@ public final class LeaseTerms {
     return terms.values();
   }
 
+  /** Returns the request's term, if that term still lasts and belongs to the request's session. */
   Optional<LeaseTerm> of(FileRequest request) {
     return Optional.ofNullable(terms.get(request.getLeaseTerm()))
         .filter(term -> term.session == request.getSession());
@@ -83,7 +114,13 @@ public final class LeaseTerms {
     return loop.nanoTime() - inheritedEndNanos < 0;
   }
 
-  /** Follows the watch's transaction, whose answer proves that no successor was serving. */
+  /**
+   * Serves a watch: begins or renews the term, and completes with the notices. The reply is ESTALE
+   * if the term has ended, or if the mount has left a notice unanswered for too long.
+   *
+   * @param reply the answer of the watch's transaction, which proves that no other metaserver had
+   *     taken over the file system
+   */
   public CompletionStage<FileReply> watch(FileRequest request, FileReply reply) {
     if (request.getLeaseTerm() == 0) {
       LeaseTerm term =
@@ -106,6 +143,7 @@ public final class LeaseTerms {
                 reply.toBuilder().setErrno(Errno.ESTALE.number()).build()));
   }
 
+  /** Converts the time for which a mount says its kernel will use a name, and bounds that time. */
   static Duration kernelLifetime(int millis) {
     return Duration.ofMillis(Math.min(Integer.toUnsignedLong(millis), TERM_TIMEOUT.toMillis()));
   }
@@ -117,7 +155,11 @@ public final class LeaseTerms {
         .thenApply(notices -> reply.toBuilder().setNotices(notices).build());
   }
 
-  /** Not at the term's start: a delayed copy of that request must not end a term that is in use. */
+  /**
+   * Ends the session's earlier terms, including an inherited one. This happens at a watch within
+   * the new term, not at the request that begins it: a delayed copy of that request must not end a
+   * term that is in use.
+   */
   private void endTermsBefore(LeaseTerm latest) {
     all().stream()
         .takeWhile(term -> term.id != latest.id)
@@ -146,6 +188,7 @@ public final class LeaseTerms {
     all().forEach(LeaseTerm::wake);
   }
 
+  /** Whether an inherited lease or another mount's lease may still cover part of the change. */
   boolean mustWait(LeaseConflict.Change change) {
     return (mayHaveInheritedLeases() && !withoutInheritedLeases.containsAll(change.inherited()))
         || all().stream().anyMatch(term -> blocks(term, change));
@@ -160,9 +203,11 @@ public final class LeaseTerms {
   }
 
   /**
-   * Sends notices, and retries the change once each holder has agreed or expired.
+   * Sends the notices for a discarded change, and runs {@code retry} once each holder has agreed or
+   * expired.
    *
-   * @param answered until then, the change's inodes get no new lease
+   * @param answered completes when the request is answered. Until then, the change's inodes get no
+   *     new lease.
    */
   public void recall(LeaseConflict conflict, CompletionStage<?> answered, Runnable retry) {
     LeaseConflict.Change change = conflict.change;

@@ -20,20 +20,36 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one request's transaction means for the leases. The transaction is discarded if another
- * mount may use what it has changed (F35). Otherwise its caller gets leases and their new state.
+ * Applies the lease rules to one attempt at one request. {@link #conclude} runs as the
+ * transaction's last step, when its changes are known, and has one of two results:
+ *
+ * <ul>
+ *   <li>Another mount may still use something that the transaction has changed. A change must wait
+ *       until all other holders have agreed or expired (F35), so a {@link LeaseConflict} discards
+ *       the transaction.
+ *   <li>The transaction takes effect. {@link #complete} then adds to the reply the caller's new
+ *       leases, and the new state of what the caller has changed.
+ * </ul>
+ *
+ * <p>New access times wait for no lease. The other holders get them afterwards, in notices.
  */
 public final class TransactionLeases {
-  /** Programs remove a tree in the order of its listings. */
+  /**
+   * How many of the directory's next entries are recalled together with a removed file. Programs
+   * remove a tree in the order of its listings, so this saves a round trip for each file.
+   */
   private static final int REMOVALS_AHEAD = 128;
 
   /**
-   * No session has this id, so none reports under it: a successor waits for the full time (F41).
+   * Stands for a fenced session that may hold inherited leases, and can no longer report their end.
+   * No session has this id, so a new metaserver waits until those leases have expired (F41).
    */
   private static final long FENCED_SESSION = 0;
 
   private final LeaseTerms terms;
   private final FileRequest request;
+
+  /** The reply with its leases, once the transaction has taken effect for a caller with a term. */
   private Optional<FileReply> withLeases = Optional.empty();
 
   public TransactionLeases(LeaseTerms terms, FileRequest request) {
@@ -42,7 +58,7 @@ public final class TransactionLeases {
   }
 
   /**
-   * The last step of the transaction.
+   * Checks the transaction's changes against the leases, and prepares the caller's grants.
    *
    * @param reply absent if the request needs another transaction
    * @throws LeaseConflict if the transaction must wait
@@ -51,7 +67,8 @@ public final class TransactionLeases {
     if (!records.allowsLeases()) {
       return;
     }
-    // The stored reply of a repeated change does not say what has changed.
+    // The stored reply of a repeated change does not say what has changed. Such a reply gets no
+    // lease update, which makes the mount end its term.
     boolean repeated = request.hasSlot() && !request.hasLock() && records.writtenBytes() == 0;
     Optional<LeaseTerm> own = terms.of(request).filter(_ -> reply.isPresent() && !repeated);
     long ownTerm = own.map(term -> term.id).orElse(0L);
@@ -83,7 +100,10 @@ public final class TransactionLeases {
     records.transaction().whenApplied(() -> applied(changes, ownTerm));
   }
 
-  /** Adds the leases, after the transaction has taken effect. */
+  /**
+   * Returns the reply with its leases, if it has any. Call it after the transaction has taken
+   * effect.
+   */
   public FileReply complete(FileReply reply) {
     return withLeases.orElse(reply);
   }
@@ -94,6 +114,7 @@ public final class TransactionLeases {
         || (request.getSetAttributes().hasMode() && inode.getAclVersion() != 0);
   }
 
+  /** Returns the sessions that may still hold leases from an earlier metaserver. */
   private List<Long> inherited(Records records) {
     if (!terms.mayHaveInheritedLeases()) {
       return List.of();
@@ -107,10 +128,12 @@ public final class TransactionLeases {
         .toList();
   }
 
+  /** Whether a term still lasts although its session is gone. */
   private boolean mayHaveFencedHolder(Records records) {
     return terms.all().stream().anyMatch(term -> records.session(term.session).isEmpty());
   }
 
+  /** If the request removes a file, returns the inodes of the directory's next entries. */
   private List<Long> likelyNext(Records records) {
     if (!request.hasRemove() || request.getRemove().getDirectory()) {
       return List.of();
@@ -122,6 +145,7 @@ public final class TransactionLeases {
         .toList();
   }
 
+  /** Returns the directory that a lookup or a listing has read, so that the caller can lease it. */
   private Optional<Attributes> directoryRead(Records records, FileReply reply) {
     boolean lookedUp =
         request.hasLookup() && (reply.getErrno() == 0 || reply.getErrno() == Errno.ENOENT.number());
@@ -150,6 +174,10 @@ public final class TransactionLeases {
     }
   }
 
+  /**
+   * Leases the inodes that the reply shows, where possible, and returns the reply with its lease
+   * update. The update lists changed inodes that stay without a lease as ended.
+   */
   private FileReply grant(
       LeaseTerm term, FileReply reply, Optional<Attributes> directory, VisibleChanges changes) {
     LeaseUpdate.Builder update =
@@ -163,7 +191,7 @@ public final class TransactionLeases {
       if (inode.getLinks() == 0) {
         term.drop(inode.getInode());
       } else if (request.hasMake() && inode.getInode() == reply.getAttributes().getInode()) {
-        // A new inode counts as busy if its own creation has waited.
+        // The creator may lease a new inode even if it is busy, as it is when its creation waited.
         var _ = term.tryGrant(inode.getInode());
       }
       if (inode.getLinks() > 0 && lease(term, inode.getInode())) {
@@ -193,6 +221,7 @@ public final class TransactionLeases {
     return granted.build();
   }
 
+  /** Returns whether the term holds a lease on the inode, after granting one if possible. */
   private boolean lease(LeaseTerm term, long inode) {
     return term.holds(inode) || (!terms.busy.isBusy(inode, term.session) && term.tryGrant(inode));
   }

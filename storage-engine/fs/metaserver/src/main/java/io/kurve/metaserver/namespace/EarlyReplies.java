@@ -15,19 +15,38 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Decides which requests of one epoch are answered before the journal write, and gives their mounts
- * the journal's tail (ADR 208). All calls are on the event loop.
+ * The metaserver's side of early replies during one epoch (ADR 208). An <em>early reply</em>
+ * answers a request before the journal write, which saves the program a replicated write in each
+ * call. This class decides which requests get one, and adds the tail to their replies.
  *
- * <p>A session joins the epoch with its first change. The mount learns the epoch from a durable
- * reply, and must name the epoch to get an early one. So a successor knows every session that can
- * have a tail.
+ * <ul>
+ *   <li>The <em>tail</em> consists of the journal's transactions that are not durable yet. The
+ *       mount logs them, and reports them to the next metaserver after a failover.
+ *   <li>An <em>epoch</em> lasts from one start of the file system to the next.
+ *   <li>The <em>cut</em> is the journal position at which an epoch has ended. {@link TailRecovery}
+ *       sets it. Any transaction of that epoch beyond the cut is lost.
+ * </ul>
+ *
+ * <p>A session's record is in one of three states:
+ *
+ * <pre>
+ *   no tail epoch   has no tail. Its first change that could be answered early joins the epoch.
+ *   joined          may get early replies, until the next start records the cut.
+ *   has a cut       is refused until it reports its tail. Then it joins the new epoch, or is
+ *                   fenced if the tail passes the cut.
+ * </pre>
+ *
+ * <p>The change that joins is answered durably, and the mount must name the epoch from such a reply
+ * to get an early one. So the next metaserver knows every session that can have a tail.
+ *
+ * <p>All calls are on the event loop.
  */
 final class EarlyReplies {
   private final JournaledStore store;
   private final long epoch;
   private final TailSigner signer;
 
-  /** By session: the position of its last change that was answered early. */
+  /** For each session, the journal position of its last change that was answered early. */
   private final Map<Long, Long> lastChanges = new HashMap<>();
 
   EarlyReplies(JournaledStore store, EpochRecord epoch) {
@@ -36,11 +55,16 @@ final class EarlyReplies {
     this.signer = new TailSigner(epoch);
   }
 
+  /** Returns the refusal that makes a mount report its tail, and then repeat its request. */
   static FileReply askForTail(long epoch) {
     return Refusals.reply(Errno.EAGAIN).setWantsTail(epoch).build();
   }
 
-  /** Refuses a session of an earlier epoch, until it has shown that its tail has survived (F44). */
+  /**
+   * Returns a refusal for a session of an earlier epoch, unless the request reports a tail that has
+   * survived. A session whose tail passes the cut has seen changes that are now undone, so it is
+   * fenced (F44).
+   */
   Optional<FileReply> refusal(Admission admission, FileRequest request) {
     Records records = admission.records();
     SessionRecord session =
@@ -62,8 +86,9 @@ final class EarlyReplies {
   }
 
   /**
-   * An older tail was accepted by a report whose reply was lost. A newer one outlives a restored
-   * disk.
+   * Whether the mount holds transactions that the journal has lost. A tail from an epoch before the
+   * session's is safe: an earlier report of it was accepted, and only the reply was lost. A tail
+   * from a later epoch means that the disks were restored to an older state.
    */
   private static boolean passesCut(HeldTail tail, SessionRecord session) {
     return tail.getEpoch() > session.getTailEpoch()
@@ -75,7 +100,8 @@ final class EarlyReplies {
   }
 
   /**
-   * The last step of a transaction. Returns what completes the reply once the store has answered.
+   * Decides, as the transaction's last step, whether the store may answer early. Returns the
+   * function that adds the tail to the reply once the store has answered.
    */
   UnaryOperator<FileReply> conclude(Records records, FileRequest request, FileReply reply) {
     HeldTail held = request.getHeldTail();
@@ -99,7 +125,7 @@ final class EarlyReplies {
     return answer -> answer.toBuilder().setTail(tail(held.getEnd(), position)).build();
   }
 
-  /** A truncation changes the content, for which a close promises durability. */
+  /** A truncation does not count: it changes the content, for which a close promises durability. */
   private static boolean changesNameOrAttribute(FileRequest request) {
     return switch (request.getOperationCase()) {
       case MAKE, LINK, REMOVE, RENAME, SET_XATTR, REMOVE_XATTR -> true;
@@ -108,7 +134,10 @@ final class EarlyReplies {
     };
   }
 
-  /** Reads and refused changes show other mounts only durable state (F43). */
+  /**
+   * Whether a read or a refused change may be answered early. It may only while the session's own
+   * last change is not durable, so a mount that changes nothing sees only durable state (F43).
+   */
   private boolean followsOwnChange(FileRequest request) {
     boolean mayBeEarly =
         switch (request.getOperationCase()) {
@@ -135,6 +164,9 @@ final class EarlyReplies {
     lastChanges.put(session, position);
   }
 
+  /**
+   * Returns the signed transactions up to {@code end} that are neither durable nor in the mount.
+   */
   private TailUpdate.Builder tail(long heldEnd, long end) {
     long durable = store.durablePosition();
     TailUpdate.Builder update = TailUpdate.newBuilder().setEpoch(epoch).setDurablePosition(durable);

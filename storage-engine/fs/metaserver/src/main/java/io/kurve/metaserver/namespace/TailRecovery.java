@@ -25,30 +25,54 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The start of a file system with early replies (ADR 208). Nothing else may write before it has
- * ended, because the mounts' tails continue the journal exactly where the predecessor left it.
+ * Recovers the changes that the previous metaserver answered early but did not make durable, when a
+ * file system with early replies starts (ADR 208). Those transactions are the journal's
+ * <em>tail</em>, and the mounts hold copies of it. The recovery has three steps:
+ *
+ * <ol>
+ *   <li>Find the <em>holders</em>: the sessions that may have a tail from the previous epoch.
+ *   <li>Ask the holders for their tails, and append the transactions to the journal. This step ends
+ *       when all holders have reported, or after 5 s.
+ *   <li>Store the journal's position, the <em>cut</em>, in each holder's session, and begin a new
+ *       epoch with a new signing key.
+ * </ol>
  *
  * <pre>
  *   predecessor's journal | tails, for up to 5 s | cut: a new epoch | this metaserver's transactions
  * </pre>
  *
- * Meanwhile it takes the mounts' calls. They repeat their reports, which {@link EarlyReplies}
- * judges.
+ * <p>Nothing else may write before the cut, because the tails continue the journal exactly where
+ * the predecessor left it. So this class takes the mounts' calls meanwhile. Even an accepted report
+ * fails with NOT_LEADER. The mount therefore repeats the report after the cut, and {@link
+ * EarlyReplies} then decides whether the tail has survived.
  */
 public final class TailRecovery implements FileMetadata {
   private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
-  /** More than a lost tail can have used. */
+  /**
+   * How many inode numbers are skipped if a holder has not reported. That is more than its lost
+   * tail can have used, so no number that the holder has seen is given to another file.
+   */
   private static final int SKIPPED_INODES = 65_536;
 
   private final Namespace namespace;
   private final JournaledStore store;
   private final EventLoop loop;
   private final String uuid;
+
+  /** The holders that have not reported yet. */
   private final Set<Long> awaited = new HashSet<>();
+
+  /** Completes when all holders have reported, or the time is up. */
   private final CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
+
+  /** The answer to ListSessions, read once before the recovery writes anything. */
   private Optional<FileReply> sessionListing = Optional.empty();
+
+  /** The previous epoch, whose key has signed the tails. */
   private EpochRecord previous = EpochRecord.getDefaultInstance();
+
+  /** Completes when all transactions that were reported so far have been processed, in order. */
   private CompletionStage<Boolean> appended = CompletableFuture.completedStage(true);
 
   public TailRecovery(Namespace namespace, JournaledStore store, EventLoop loop, UUID fileSystem) {
@@ -59,9 +83,9 @@ public final class TailRecovery implements FileMetadata {
   }
 
   /**
-   * Call it on the event loop. Afterwards the namespace answers early.
+   * Runs the recovery, after which the namespace answers early. Call it on the event loop.
    *
-   * @param key a new secret
+   * @param key a new secret, which signs the new epoch's tails
    * @return the sessions that have not reported in time
    */
   public CompletionStage<Set<Long>> run(byte[] key) {
@@ -78,6 +102,7 @@ public final class TailRecovery implements FileMetadata {
         });
   }
 
+  /** A clone finds no holders: its copied epoch record has its origin's UUID. */
   private List<SessionRecord> findHolders(Records records) {
     previous = records.get(Table.EPOCH.key(), EpochRecord.parser()).orElse(previous);
     return previous.getUuid().equals(uuid) ? holders(records) : List.of();
@@ -106,8 +131,8 @@ public final class TailRecovery implements FileMetadata {
   }
 
   private FileReply receive(FileRequest request) {
-    // The endpoint lists the publications before it admits a node's report, which must not wait for
-    // the disks.
+    // Before the endpoint admits a node's report, it lists the sessions to learn which nodes may
+    // use the file system. That listing must not wait for the disks.
     if (request.hasListSessions() && sessionListing.isPresent()) {
       return sessionListing.get();
     }
@@ -137,7 +162,11 @@ public final class TailRecovery implements FileMetadata {
     }
   }
 
-  /** All tails of an epoch are parts of one journal, so they overlap and never conflict (F45). */
+  /**
+   * Applies a transaction only if it was signed for the journal's next position (F45), and returns
+   * whether it did. All tails of an epoch are parts of one journal, so they can overlap but never
+   * conflict.
+   */
   private boolean redo(TailTransaction offered, Transaction transaction) {
     transaction.allowEarlyAnswer();
     transaction.useReserve();

@@ -10,8 +10,11 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Signs one epoch's transactions, because a successor applies their raw writes (F45). Not
- * thread-safe.
+ * Signs and verifies the transactions that early replies hand to the mounts, with one epoch's key.
+ * The next metaserver applies their raw writes to its store, so it must accept only what its
+ * predecessor wrote for that journal position (F45).
+ *
+ * <p>Not safe for several threads.
  */
 final class TailSigner {
   private static final String ALGORITHM = "HmacSHA256";
