@@ -7,37 +7,59 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
-/** Decides which names and attributes the kernel may cache, and has them invalidated (ADR 207). */
+/**
+ * The kernel's cache of one mount's names and attributes, as the FUSE server sees it. The server
+ * asks here what each reply may let the kernel cache, and supplies the means to invalidate
+ * attributes.
+ *
+ * <p>The kernel uses a cached name without asking, so it may cache a name only under a
+ * <em>lease</em>: the metaserver's promise to tell this mount before another mount changes the
+ * inode (ADR 207).
+ */
 public interface KernelCache {
-  /** How long the kernel keeps a name or attributes. */
+  /** How long the kernel may use a name or attributes that a reply lets it cache. */
   Duration LIFETIME = Duration.ofSeconds(1);
 
-  /** What one reply may let the kernel cache. No call waits for a server. */
+  /** What one reply may let the kernel cache. No method waits for a server. */
   interface Grants {
-    /** If present, the name and these attributes may be cached. Inode 0 means an absent name. */
+    /**
+     * Returns the attributes behind a name, if the kernel may cache the name under a lease. Inode 0
+     * means that the name is absent.
+     */
     Optional<Attributes> name(long parent, ByteString name);
 
-    /** If present, these attributes may be cached, even across a lock's grant. */
+    /**
+     * Returns the inode's attributes, if the kernel may cache them under a lease. Unlike unleased
+     * attributes, they need no invalidation when a file lock is granted.
+     */
     Optional<Attributes> attributes(long inode);
 
-    /** Whether other attributes may be cached, because each path to the inode needs a lookup. */
+    /**
+     * Whether the kernel may cache attributes of the inode that no lease covers. It may do so only
+     * while every path to the inode needs a lookup, which refreshes the attributes.
+     */
     boolean allowsUnleased(long inode);
   }
 
   /**
+   * Sets the function that invalidates an inode's attributes in the kernel.
+   *
    * @param invalidateAttributes returns false if the kernel does not know the inode
    */
   void attach(LongPredicate invalidateAttributes);
 
   /**
-   * Every reply with attributes must be built and sent within this call. Returns false, and runs
-   * nothing, while such replies are withheld (F38).
+   * Runs {@code send}, which builds one reply and writes it to the kernel. Every reply with
+   * attributes must be sent in this way.
+   *
+   * <p>Returns false, and runs nothing, while the kernel may have a name that outlasts its lease.
+   * Without attributes, the kernel cannot use that name (rule F38).
    */
   boolean tryReply(Consumer<Grants> send);
 
   /** Waits until {@link #tryReply} may succeed again. */
   void awaitReplies();
 
-  /** Waits until the names have expired that the kernel now has in the directory. */
+  /** Waits until the names that the kernel now has in the directory have expired. */
   void awaitNames(long directory);
 }

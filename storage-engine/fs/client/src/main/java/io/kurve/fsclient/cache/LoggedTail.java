@@ -6,13 +6,27 @@ import io.kurve.fsprotocol.v1.TailUpdate;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The transactions behind a mount's early replies, until they are known to be durable. */
+/**
+ * A mount's copy of the journal's <em>tail</em>: the metaserver's transactions that early replies
+ * depend on, and that are not known to be durable yet. The write log stores the copy, so that the
+ * mount can hand it to the next metaserver after a failover (ADR 208).
+ *
+ * <p>A <em>position</em> numbers a transaction in the journal. Not safe for several threads.
+ */
 public final class LoggedTail {
+  /** The transactions by position, all above the durable position. */
   private final NavigableMap<Long, TailTransaction> transactions = new TreeMap<>();
+
+  /** The epoch of the latest update, or 0. Each start of the file system begins a higher epoch. */
   private long epoch;
+
+  /** The journal is known to be durable up to this position. */
   private long durablePosition;
 
-  /** Updates arrive in any order. */
+  /**
+   * Whether the update must be logged: it begins a newer epoch, brings transactions, or may let
+   * some go. Updates arrive in any order, so one of an older epoch is ignored.
+   */
   public boolean needs(TailUpdate update) {
     if (update.getEpoch() != epoch) {
       return update.getEpoch() > epoch;
@@ -22,7 +36,8 @@ public final class LoggedTail {
   }
 
   /**
-   * Positions continue across epochs, so a new epoch's first update drops all earlier transactions.
+   * Adds the update's transactions, and drops those that are durable. Positions continue across
+   * epochs, so a new epoch's first update drops all earlier transactions.
    */
   void apply(TailUpdate update) {
     epoch = update.getEpoch();
@@ -43,6 +58,7 @@ public final class LoggedTail {
     return transactions.isEmpty();
   }
 
+  /** Returns the tail's epoch and last position, so that the metaserver sends only what follows. */
   public HeldTail held() {
     return HeldTail.newBuilder()
         .setEpoch(epoch)
@@ -50,6 +66,7 @@ public final class LoggedTail {
         .build();
   }
 
+  /** Returns the whole tail as one update. */
   public TailUpdate snapshot() {
     return TailUpdate.newBuilder()
         .setEpoch(epoch)

@@ -12,21 +12,35 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What a mount knows about the names of a leased directory. Guarded by its {@link LeaseCache}. */
+/**
+ * What a mount knows about the names in one leased directory, from lookups, listings and its own
+ * changes. Once a listing has covered the whole directory, the names are <em>complete</em>, and any
+ * other name is known to be absent.
+ *
+ * <p>A <em>cookie</em> is an entry's position in the directory's listing; "." has 1, and ".." has
+ * 2. Guarded by the {@link LeaseCache} that holds this object.
+ */
 final class DirectoryNames {
   static final ByteString DOT = ByteString.copyFromUtf8(".");
   static final ByteString DOT_DOT = ByteString.copyFromUtf8("..");
   static final long PARENT_COOKIE = 2;
 
+  /** The value of {@link #listedUpToCookie} once all names are known. */
   private static final long COMPLETE = Long.MAX_VALUE;
 
+  /** The known names, both present and absent. */
   private final Map<ByteString, NameState> byName = new HashMap<>(2);
+
+  /** The present names whose cookies are known. A lookup does not tell the cookie. */
   private final NavigableMap<Long, NameState> byCookie = new TreeMap<>();
 
   /** All names up to this cookie are known. */
   private long listedUpToCookie;
 
-  /** The sequence number of the mount's latest change. Older replies are out of date. */
+  /**
+   * The sequence number of the lease's grant, or of the mount's latest change in this directory.
+   * Older replies are out of date.
+   */
   private long changeSequence;
 
   DirectoryNames(long grantSequence) {
@@ -37,7 +51,9 @@ final class DirectoryNames {
     return byName.size();
   }
 
-  /** The name's inode, or 0 if the name is absent. */
+  /**
+   * Returns the name's inode, 0 if the name is absent, or empty if only the metaserver can tell.
+   */
   Optional<Long> find(ByteString name) {
     if (name.equals(DOT) || name.equals(DOT_DOT) || name.size() > FileLimits.NAME_BYTES) {
       return Optional.empty();
@@ -63,6 +79,9 @@ final class DirectoryNames {
     }
   }
 
+  /**
+   * Adds one page of a listing. Only pages that leave no gap bring the names closer to complete.
+   */
   void listed(long afterCookie, DirectoryPage page, long sequence) {
     if (sequence < changeSequence) {
       return;
@@ -84,6 +103,7 @@ final class DirectoryNames {
     }
   }
 
+  /** Applies the mount's own change. If its reply arrives out of order, all names are forgotten. */
   void changed(NameState name, long sequence) {
     if (sequence < changeSequence) {
       clear();

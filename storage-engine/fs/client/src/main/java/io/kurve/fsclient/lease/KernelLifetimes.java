@@ -10,28 +10,45 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 
-/** When the names and attributes expire that the kernel has got under leases. No call waits. */
+/**
+ * Records until when the kernel may use each name and each inode's attributes that it has received
+ * under a lease. The host cannot take a name back from the kernel, so {@link MountLeases} waits for
+ * these times before it agrees to a change.
+ *
+ * <p>Safe for several threads. No method waits for a server.
+ */
 final class KernelLifetimes {
-  /** The kernel starts a lifetime only when the calling program's thread next runs. */
+  /**
+   * The allowance for a lifetime that starts late. The kernel starts a lifetime only when the
+   * calling program's thread next runs, not when the host sends the reply.
+   */
   static final Duration MARGIN = Duration.ofMillis(250);
 
+  /** How long after a reply the host assumes that the kernel still uses the reply. */
   static final Duration COUNTED_LIFETIME = KernelCache.LIFETIME.plus(MARGIN);
 
-  /** A name in a directory. The empty name stands for an inode's attributes and its own names. */
+  /** Something that has a lifetime. Usually it is a name in the directory {@code inode}. */
   record Item(long inode, ByteString name) {
+    /** Stands for the inode's attributes, and for all names that lead to the inode. */
     static Item of(long inode) {
       return new Item(inode, ByteString.EMPTY);
     }
 
+    /** Stands for whichever name in the directory expires last. */
     static Item anyNameIn(long directory) {
       return new Item(directory, DirectoryNames.DOT);
     }
   }
 
   private final LongSupplier nanoTime;
-  // In the order of their starts.
+
+  /** When each lifetime ends, in the order in which the lifetimes started. */
   private final SequencedMap<Item, Long> endNanos = new LinkedHashMap<>();
+
+  /** The old and new names of this mount's renames in progress. */
   private final List<Item> renaming = new ArrayList<>();
+
+  /** When the most recently started lifetime ends. */
   private long lastEndNanos;
 
   KernelLifetimes(LongSupplier nanoTime) {
@@ -39,6 +56,7 @@ final class KernelLifetimes {
     this.lastEndNanos = nanoTime.getAsLong();
   }
 
+  /** Starts or restarts the items' lifetimes, and forgets expired ones. */
   synchronized void start(Collection<Item> items) {
     long now = nanoTime.getAsLong();
     while (!endNanos.isEmpty() && now - endNanos.firstEntry().getValue() >= 0) {
@@ -59,13 +77,15 @@ final class KernelLifetimes {
     return end == null ? 0 : Math.max(0, end - nanoTime.getAsLong());
   }
 
-  /** Of the last lifetime. */
+  /** Returns the time until all lifetimes have ended. */
   synchronized long nanosLeft() {
     return Math.max(0, lastEndNanos - nanoTime.getAsLong());
   }
 
   /**
-   * Returns the nanoseconds of lifetime that move. The names get no new one until the rename ends.
+   * Passes the rest of the old name's lifetime to the new name, as the kernel will, and returns
+   * that rest in nanoseconds. An exchange passes the longer of both names' lifetimes. Neither name
+   * gets a new lifetime until {@link #endRename}.
    */
   synchronized long beginRename(Item from, Item to, boolean exchanges) {
     renaming.addAll(List.of(from, to));

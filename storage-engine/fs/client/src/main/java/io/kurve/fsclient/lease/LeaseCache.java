@@ -18,18 +18,44 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The attributes and names that a mount holds under one term's leases. Replies and notices arrive
- * in any order, and their sequence numbers say which is newer (F36). No call waits.
+ * The attributes and names that a mount holds under the leases of its present term. It answers
+ * lookups, attribute reads and listings without a call to the metaserver.
+ *
+ * <pre>
+ *   no term   answers nothing; the first watch's reply begins a term
+ *   valid     answers from its leases, until {@code expiryNanos}
+ *   expired   answers nothing, but keeps its leases, since a watch may still renew the term
+ * </pre>
+ *
+ * {@link #end} empties the cache, and leads back to the first state.
+ *
+ * <p>Replies and notices arrive in any order, so a reply can grant a lease that a notice has
+ * already recalled. The metaserver therefore gives each reply and notice of a term a <em>sequence
+ * number</em>. The cache takes no lease from a reply that is older than the end of any lease, and
+ * no name from a reply that is older than the mount's own change in that directory (F36).
+ *
+ * <p>Safe for several threads. No method waits for a server.
  */
 public final class LeaseCache {
-  /** Beyond one for each lease. Absent names and hard links have no lease of their own. */
+  /**
+   * How many more names than leases the cache may hold before it forgets all names. Absent names
+   * and hard links have no lease of their own, so the limit on leases does not bound them.
+   */
   private static final int MAX_EXTRA_NAMES = 16_384;
 
   private static final class Lease {
     Attributes attributes;
+
+    /** The sequence number of the reply or notice that brought the attributes. */
     long sequence;
+
+    /** Present for a directory. */
     final Optional<DirectoryNames> names;
+
+    /** The inode for ".." in a directory's listing, or 0 while it is unknown. */
     long parent;
+
+    /** A reply with a lower sequence number must not change the parent. */
     long parentSequence;
 
     Lease(Attributes attributes, long sequence) {
@@ -44,20 +70,30 @@ public final class LeaseCache {
   }
 
   private final LongSupplier nanoTime;
+
+  /** The leases by inode number. */
   private final Map<Long, Lease> leases = new HashMap<>();
+
+  /** The id that the metaserver has given to the present term, or 0 without a term. */
   private long term;
+
+  /** When all leases expire, unless a watch renews them. */
   private long expiryNanos;
 
-  /** The sequence number at which a lease has last ended. An older reply may grant that lease. */
+  /**
+   * The highest sequence number at which a lease has ended. An older reply might grant that same
+   * lease, so no older reply adds a lease.
+   */
   private long lastDropSequence;
 
+  /** The number of names in all leased directories. */
   private int nameCount;
 
   LeaseCache(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
-  /** 0 without a term. */
+  /** Returns the present term's id, or 0 without a term. */
   synchronized long term() {
     return term;
   }
@@ -66,12 +102,15 @@ public final class LeaseCache {
     return leases.size();
   }
 
-  /** Zero or less while the leases must not be used. */
+  /** Returns the time until the leases expire. It is zero or less while they must not be used. */
   synchronized long nanosLeft() {
     return term == 0 ? 0 : expiryNanos - nanoTime.getAsLong();
   }
 
-  /** A lease counts from before its watch was sent, so it ends here first (F34). */
+  /**
+   * Begins or extends the term after a watch's reply. The leases count from before the watch was
+   * sent, so they expire in the mount before they expire at the metaserver (F34).
+   */
   synchronized void renew(long sentTerm, long grantedTerm, long sentNanos) {
     if (sentTerm == term) {
       term = grantedTerm;
@@ -79,6 +118,7 @@ public final class LeaseCache {
     }
   }
 
+  /** Ends the term and drops all its leases, unless that term has already ended. */
   synchronized void end(long endedTerm) {
     if (endedTerm == term) {
       term = 0;
@@ -92,12 +132,15 @@ public final class LeaseCache {
     return valid(inode).map(lease -> lease.attributes);
   }
 
-  /** The name's inode, or 0 if the name is absent. */
+  /** Returns the name's inode, 0 if the name is absent, or empty if the cache does not know. */
   public synchronized Optional<Long> find(long parent, ByteString name) {
     return valid(parent).flatMap(lease -> lease.names).flatMap(names -> names.find(name));
   }
 
-  /** Empty unless all of the page's inodes are leased, since one call can lease them again. */
+  /**
+   * Returns one page of a completely known directory. The result is empty if an entry of the page
+   * has no lease, because one listing by the metaserver then leases all entries again.
+   */
   public synchronized Optional<DirectoryPage> list(ReadDirectory read) {
     Lease directory = valid(read.getInode()).orElse(null);
     if (directory == null
@@ -139,6 +182,7 @@ public final class LeaseCache {
     return nanosLeft() > 0 ? Optional.ofNullable(leases.get(inode)) : Optional.empty();
   }
 
+  /** Drops the notice's lease, or updates the lease if only the access time has changed. */
   synchronized void apply(Notice notice) {
     if (notice.hasAccessed() && leases.containsKey(notice.getInode())) {
       put(notice.getAccessed(), notice.getSequence());
@@ -147,6 +191,11 @@ public final class LeaseCache {
     }
   }
 
+  /**
+   * Caches what a reply leases, and applies the mount's own change. A reply without a lease update
+   * ends the term: either the metaserver no longer knows the term, or it has repeated a stored
+   * reply, which does not say what has changed.
+   */
   synchronized void learn(FileRequest request, FileReply reply) {
     if (!reply.hasLeases()) {
       end(request.getLeaseTerm());
@@ -166,6 +215,7 @@ public final class LeaseCache {
       }
     }
     if (request.hasMake() && reply.getErrno() == 0) {
+      // A new directory is known to be empty.
       DirectoryPage empty = DirectoryPage.newBuilder().setLast(true).build();
       update(reply.getAttributes().getInode(), names -> names.listed(0, empty, sequence));
     }
@@ -205,7 +255,9 @@ public final class LeaseCache {
   private void drop(long inode, long sequence) {
     update(inode, DirectoryNames::clear);
     Lease dropped = leases.remove(inode);
-    lastDropSequence = Math.max(lastDropSequence, dropped == null ? sequence : Math.max(sequence, dropped.sequence));
+    lastDropSequence =
+        Math.max(
+            lastDropSequence, dropped == null ? sequence : Math.max(sequence, dropped.sequence));
   }
 
   private void setParent(long inode, long parent, long sequence) {

@@ -18,23 +18,31 @@ import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps one watch open at the metaserver, which renews the mount's leases and brings notices. */
+/**
+ * The loop that keeps a mount's leases alive. It keeps one watch open at the metaserver. Each watch
+ * renews all leases, tells the metaserver which notices the mount has agreed to, and returns with
+ * new notices for {@link MountLeases#obey}.
+ */
 public final class LeaseWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseWatch.class);
 
-  /** What one lease and its name take in the heap. */
+  /** The heap that one lease and its name take. */
   private static final int LEASE_BYTES = 768;
 
   private final MountLeases leases;
   private final LeaseCache cache;
+
+  /** The mount's clock, and its guard for work in the mount's folder. */
   private final Lifetime mount;
+
   private final Function<FileRequest.Builder, FileReply> metaserver;
   private final Path marker;
 
   /**
-   * Must precede the mount's first reply to the kernel.
+   * Must be called before the mount's first reply to the kernel.
    *
-   * @param marker a file that tells a successor that the kernel may have names
+   * @param marker a file that is written before each term. It tells the next volume host that the
+   *     kernel may still have leased names.
    */
   public LeaseWatch(
       MountLeases leases,
@@ -47,19 +55,26 @@ public final class LeaseWatch {
     this.metaserver = metaserver;
     this.marker = marker;
     if (Files.exists(marker)) {
-      // The predecessor's last reply may have been late (F38).
+      // The previous host's last reply may have given a name that outlasts its lease. The kernel
+      // gets no attributes until that name has expired (F38).
       leases.withholdReplies();
     }
   }
 
+  /** Returns the budget for all mounts of a volume host, which is an eighth of its heap. */
   public static LeaseBudget budgetForHeap(long heapBytes) {
     return new LeaseBudget(heapBytes / 8 / LEASE_BYTES);
   }
 
-  /** Begins a term, and returns when it has ended. */
+  /**
+   * Begins a term, and returns when the term has ended.
+   *
+   * @param isOpen whether a program has the inode open on this mount
+   */
   public void runTerm(LeaseBudget budget, LongPredicate isOpen) {
     LeaseBudget.Share share = budget.newShare();
     try {
+      // The new term ends the earlier ones at the metaserver, so their names must expire first.
       leases.awaitNames();
       var _ = mount.inFolder(() -> Files.write(marker, new byte[0]));
       long term = watch(0, 0, share).getTerm();
@@ -83,6 +98,12 @@ public final class LeaseWatch {
     }
   }
 
+  /**
+   * Sends one watch, and renews the leases from its reply.
+   *
+   * @param term 0 to begin a term
+   * @param agreed the sequence number of the last notice that the mount has acted on
+   */
   private Notices watch(long term, long agreed, LeaseBudget.Share share) {
     Watch.Builder watch =
         Watch.newBuilder()

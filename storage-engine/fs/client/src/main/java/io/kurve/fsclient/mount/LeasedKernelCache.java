@@ -12,8 +12,13 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
- * Gives the kernel leased names and attributes. A file that this mount is writing gets none,
- * because each commit changes its times without a request from the kernel.
+ * The {@link KernelCache} of a mount. It offers the kernel the names and attributes that {@link
+ * MountLeases} holds, and adds what only this mount knows, such as access times that are not sent
+ * yet.
+ *
+ * <p>A file that this mount is writing gets neither a leased name nor leased attributes. Each
+ * commit changes the file's times without a request from the kernel, so cached attributes would go
+ * stale.
  */
 record LeasedKernelCache(MountLeases leases, Inodes inodes, AccessTimes accessTimes)
     implements KernelCache {
@@ -61,6 +66,7 @@ record LeasedKernelCache(MountLeases leases, Inodes inodes, AccessTimes accessTi
       return !leases.hasLifetime(inode) && !isLeased(inode);
     }
 
+    /** Whether this reply may give the kernel the inode's attributes under a lease. */
     private boolean isLeased(long inode) {
       return reply.couldGrant(inode) && !inodes.test(inode, FileState::isBeingWritten);
     }

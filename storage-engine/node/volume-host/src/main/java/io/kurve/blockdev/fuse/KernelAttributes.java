@@ -6,32 +6,46 @@ import java.util.SequencedSet;
 import java.util.function.LongConsumer;
 
 /**
- * The inodes whose attributes the kernel may have cached without a lease. A lock's grant
- * invalidates them all, so the new holder sees what the previous one did to any open file or
- * directory (rule F22).
+ * The inodes whose attributes the kernel may have cached without a lease. The metaserver does not
+ * tell this mount when such attributes change.
+ *
+ * <p>A program that gets a file lock must see what the previous holder did to any open file or
+ * directory (rule F22). So each grant of a lock invalidates all these attributes, and attributes
+ * that were fetched before the grant must not be cached after it.
+ *
+ * <p>Safe for several threads.
  */
 final class KernelAttributes {
-  /** Bounds the work of a grant. An inode that drops out is invalidated at once. */
+  /** Bounds the work after a lock's grant. Beyond it, the oldest inode is invalidated at once. */
   static final int MAX_INODES = 1024;
 
+  /** Drops one inode's attributes from the kernel. */
   private final LongConsumer invalidate;
+
+  /** The kernel's node ids of the inodes, with the least recently admitted first. */
   private final SequencedSet<Long> cached;
+
+  /** How many file locks this mount has been granted. */
   private long lockGrants;
 
   /**
-   * @param inherited the inodes whose attributes a predecessor may have given to the kernel
+   * @param inherited the inodes whose attributes the previous volume host may have given to the
+   *     kernel
    */
   KernelAttributes(Collection<Long> inherited, LongConsumer invalidate) {
     this.cached = new LinkedHashSet<>(inherited);
     this.invalidate = invalidate;
   }
 
-  /** Drawn before attributes are fetched. */
+  /** Returns the ticket for {@link #admit}. Take it before the attributes are fetched. */
   synchronized long ticket() {
     return lockGrants;
   }
 
-  /** Returns false if the kernel must not cache the attributes, as they may predate a grant. */
+  /**
+   * Records that the kernel will cache the inode's attributes. Returns false instead if a lock was
+   * granted since the ticket was taken, because the attributes may then be too old to cache.
+   */
   synchronized boolean admit(long inode, long ticket) {
     if (ticket != lockGrants) {
       return false;
@@ -43,6 +57,7 @@ final class KernelAttributes {
     return true;
   }
 
+  /** Invalidates the inode's attributes, if the kernel may have them without a lease. */
   synchronized void invalidate(long inode) {
     if (cached.remove(inode)) {
       invalidate.accept(inode);
