@@ -1,5 +1,7 @@
 package io.kurve.dist;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -49,6 +51,21 @@ final class ReferencePagesTest {
     String values = Files.readString(Page.ROOT.resolve("charts/kurve/values.yaml"));
 
     assertCurrent("chart-values.md", ChartValuesPage.render(values));
+  }
+
+  @Test
+  void theChartOfFiguresMatchesTheReadme(@TempDir Path folder) throws Exception {
+    Path drawn = folder.resolve("figures.svg");
+    Process chart =
+        new ProcessBuilder(Page.ROOT.resolve("build/bench/chart").toString(), drawn.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(chart.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+    assertThat(chart.waitFor()).as(output).isZero();
+    assertThat(Page.ROOT.resolve("docs/images/figures.svg"))
+        .as("build/bench/chart draws this file again")
+        .hasSameTextualContentAs(drawn);
   }
 
   @Test
