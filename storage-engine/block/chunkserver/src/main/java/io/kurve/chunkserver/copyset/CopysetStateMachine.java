@@ -86,15 +86,10 @@ import org.slf4j.LoggerFactory;
  * <p>{@link SlotEditor} manages the slots, {@link DurableControl} holds the control state that is
  * on the disk, and {@link Installer} fetches another replica's blocks.
  *
- * <p>Locks are always taken in this order:
- *
- * <ol>
- *   <li>{@code applying}, for one entry, a capture, or the start or end of an install
- *   <li>the lock of {@link DurableControl}
- *   <li>the guard of a chunk index, which protects where that index's blocks are
- *   <li>the guard of a chunk, which protects its slot
- *   <li>{@code controlLock}, which protects maps and lists and is never held during disk access
- * </ol>
+ * <p>Locks are always taken in this order: {@code applying} (for one entry, a capture, or the start
+ * or end of an install), the lock of {@link DurableControl}, the guard of a chunk index (for the
+ * place of its blocks), the guard of a chunk (for its slot), and {@code controlLock}. The last one
+ * protects maps and lists, and is never held during disk access.
  *
  * <p>The control state changes only under both {@code applying} and {@code controlLock}, so either
  * lock is enough to read it.
