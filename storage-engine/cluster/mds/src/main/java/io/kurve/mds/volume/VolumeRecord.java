@@ -149,105 +149,35 @@ public record VolumeRecord(
   }
 
   public VolumeRecord withSize(long newSizeBytes) {
-    return with(name, newSizeBytes, state, binned);
+    return toBuilder().sizeBytes(newSizeBytes).build();
   }
 
   public VolumeRecord withFileSystem(Volume.Formatted fileSystem) {
-    return new VolumeRecord(
-        id,
-        name,
-        sizeBytes,
-        logicalBlockBytes,
-        shared,
-        sequence,
-        state,
-        created,
-        Optional.of(fileSystem),
-        requestId,
-        binned,
-        pool,
-        limits);
+    return toBuilder().formatted(Optional.of(fileSystem)).build();
   }
 
   public VolumeRecord withLimits(RateLimits newLimits) {
-    return new VolumeRecord(
-        id,
-        name,
-        sizeBytes,
-        logicalBlockBytes,
-        shared,
-        sequence,
-        state,
-        created,
-        formatted,
-        requestId,
-        binned,
-        pool,
-        newLimits);
+    return toBuilder().limits(newLimits).build();
   }
 
   public VolumeRecord withSequence(long epoch) {
-    return new VolumeRecord(
-        id,
-        name,
-        sizeBytes,
-        logicalBlockBytes,
-        shared,
-        epoch,
-        state,
-        created,
-        formatted,
-        requestId,
-        binned,
-        pool,
-        limits);
+    return toBuilder().sequence(epoch).build();
   }
 
   public VolumeRecord named(String newName, String newRequestId) {
-    return new VolumeRecord(
-        id,
-        newName,
-        sizeBytes,
-        logicalBlockBytes,
-        shared,
-        sequence,
-        state,
-        created,
-        formatted,
-        newRequestId,
-        binned,
-        pool,
-        limits);
+    return toBuilder().name(newName).requestId(newRequestId).build();
   }
 
   public VolumeRecord deleted(Binned since) {
-    return with(name, sizeBytes, Volume.State.DELETED, Optional.of(since));
+    return toBuilder().state(Volume.State.DELETED).binned(Optional.of(since)).build();
   }
 
   public VolumeRecord undeleted(String newName) {
-    return with(newName, sizeBytes, Volume.State.ACTIVE, Optional.empty());
+    return toBuilder().name(newName).state(Volume.State.ACTIVE).binned(Optional.empty()).build();
   }
 
   public VolumeRecord deleting() {
-    return with(name, sizeBytes, Volume.State.DELETING, Optional.empty());
-  }
-
-  private VolumeRecord with(
-      String newName, long newSizeBytes, Volume.State newState, Optional<Binned> newBinned) {
-    return new VolumeRecord(
-        id,
-        newName,
-        newSizeBytes,
-        logicalBlockBytes,
-        shared,
-        sequence,
-        newState,
-        created,
-        formatted,
-        requestId,
-        newBinned,
-        pool,
-        limits);
+    return toBuilder().state(Volume.State.DELETING).binned(Optional.empty()).build();
   }
 
   @Override
@@ -311,5 +241,91 @@ public record VolumeRecord(
             : Optional.empty(),
         version >= 3 ? in.text() : Pool.DEFAULT,
         version >= 4 ? new RateLimits(in.i64(), in.i64()) : RateLimits.NONE);
+  }
+
+  private Builder toBuilder() {
+    return new Builder(this);
+  }
+
+  /** Copies a record with changes. Only the components that can change have a setter. */
+  private static final class Builder {
+    private final VolumeRecord original;
+    private String name;
+    private long sizeBytes;
+    private long sequence;
+    private Volume.State state;
+    private Optional<Volume.Formatted> formatted;
+    private String requestId;
+    private Optional<Binned> binned;
+    private RateLimits limits;
+
+    Builder(VolumeRecord original) {
+      this.original = original;
+      this.name = original.name;
+      this.sizeBytes = original.sizeBytes;
+      this.sequence = original.sequence;
+      this.state = original.state;
+      this.formatted = original.formatted;
+      this.requestId = original.requestId;
+      this.binned = original.binned;
+      this.limits = original.limits;
+    }
+
+    Builder name(String name) {
+      this.name = name;
+      return this;
+    }
+
+    Builder sizeBytes(long sizeBytes) {
+      this.sizeBytes = sizeBytes;
+      return this;
+    }
+
+    Builder sequence(long sequence) {
+      this.sequence = sequence;
+      return this;
+    }
+
+    Builder state(Volume.State state) {
+      this.state = state;
+      return this;
+    }
+
+    Builder formatted(Optional<Volume.Formatted> formatted) {
+      this.formatted = formatted;
+      return this;
+    }
+
+    Builder requestId(String requestId) {
+      this.requestId = requestId;
+      return this;
+    }
+
+    Builder binned(Optional<Binned> binned) {
+      this.binned = binned;
+      return this;
+    }
+
+    Builder limits(RateLimits limits) {
+      this.limits = limits;
+      return this;
+    }
+
+    VolumeRecord build() {
+      return new VolumeRecord(
+          original.id,
+          name,
+          sizeBytes,
+          original.logicalBlockBytes,
+          original.shared,
+          sequence,
+          state,
+          original.created,
+          formatted,
+          requestId,
+          binned,
+          original.pool,
+          limits);
+    }
   }
 }
