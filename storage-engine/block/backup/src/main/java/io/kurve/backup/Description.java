@@ -58,8 +58,7 @@ public record Description(
   }
 
   Description withParent(Optional<BackupId> other) {
-    return new Description(
-        format, id, name, source, shape, volumeCreated, started, labels, keyId, other, resumed);
+    return toBuilder().parent(other).build();
   }
 
   void write(Encoder out) {
@@ -121,8 +120,7 @@ public record Description(
       return this;
     }
     Instant created = Instant.ofEpochMilli(Long.parseLong(millis));
-    return new Description(
-        format, id, name, source, shape, created, started, others, keyId, parent, resumed);
+    return toBuilder().volumeCreated(created).labels(others).build();
   }
 
   private static Map<String, String> readLabels(Decoder in) {
@@ -130,5 +128,54 @@ public record Description(
     in.list(() -> Map.entry(in.text(), in.text()))
         .forEach(label -> labels.put(label.getKey(), label.getValue()));
     return labels;
+  }
+
+  private Builder toBuilder() {
+    return new Builder(this);
+  }
+
+  /** Copies a record with changes. Only the components that can change have a setter. */
+  private static final class Builder {
+    private final Description original;
+    private Instant volumeCreated;
+    private Map<String, String> labels;
+    private Optional<BackupId> parent;
+
+    Builder(Description original) {
+      this.original = original;
+      this.volumeCreated = original.volumeCreated;
+      this.labels = original.labels;
+      this.parent = original.parent;
+    }
+
+    Builder volumeCreated(Instant volumeCreated) {
+      this.volumeCreated = volumeCreated;
+      return this;
+    }
+
+    Builder labels(Map<String, String> labels) {
+      this.labels = labels;
+      return this;
+    }
+
+    Builder parent(Optional<BackupId> parent) {
+      this.parent = parent;
+      return this;
+    }
+
+    Description build() {
+      return new Description(
+          original.format,
+          original.id,
+          original.name,
+          original.source,
+          original.shape,
+          volumeCreated,
+          original.started,
+          labels,
+          original.keyId,
+          parent,
+          original.resumed);
+    }
   }
 }

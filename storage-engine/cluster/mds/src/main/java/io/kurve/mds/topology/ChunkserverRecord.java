@@ -56,21 +56,11 @@ public record ChunkserverRecord(
   }
 
   ChunkserverRecord labelled(DiskLabels now) {
-    return new ChunkserverRecord(
-        replica, start, addresses, failureDomain, diskName, slots, registered, suspended, now);
+    return toBuilder().labels(now).build();
   }
 
   public ChunkserverRecord suspendedFor(String why) {
-    return new ChunkserverRecord(
-        replica,
-        start,
-        addresses,
-        failureDomain,
-        diskName,
-        slots,
-        registered,
-        Optional.of(why),
-        labels);
+    return toBuilder().suspended(Optional.of(why)).build();
   }
 
   public ChunkserverRecord withLossAccepted() {
@@ -128,5 +118,45 @@ public record ChunkserverRecord(
         version >= 3
             ? new DiskLabels(in.text(), in.optional(RecordReader::text))
             : DiskLabels.DEFAULT);
+  }
+
+  private Builder toBuilder() {
+    return new Builder(this);
+  }
+
+  /** Copies a record with changes. Only the components that can change have a setter. */
+  private static final class Builder {
+    private final ChunkserverRecord original;
+    private Optional<String> suspended;
+    private DiskLabels labels;
+
+    Builder(ChunkserverRecord original) {
+      this.original = original;
+      this.suspended = original.suspended;
+      this.labels = original.labels;
+    }
+
+    Builder suspended(Optional<String> suspended) {
+      this.suspended = suspended;
+      return this;
+    }
+
+    Builder labels(DiskLabels labels) {
+      this.labels = labels;
+      return this;
+    }
+
+    ChunkserverRecord build() {
+      return new ChunkserverRecord(
+          original.replica,
+          original.start,
+          original.addresses,
+          original.failureDomain,
+          original.diskName,
+          original.slots,
+          original.registered,
+          suspended,
+          labels);
+    }
   }
 }

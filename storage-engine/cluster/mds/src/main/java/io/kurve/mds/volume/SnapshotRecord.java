@@ -134,20 +134,19 @@ public record SnapshotRecord(
   }
 
   public SnapshotRecord in(State next) {
-    return new SnapshotRecord(id, volume, epoch, request, content, next, damage, sync);
+    return toBuilder().state(next).build();
   }
 
   public SnapshotRecord withContent(Content newContent) {
-    return new SnapshotRecord(id, volume, epoch, request, newContent, state, damage, sync);
+    return toBuilder().content(newContent).build();
   }
 
   public SnapshotRecord damaged(String why) {
-    return new SnapshotRecord(id, volume, epoch, request, content, state, Optional.of(why), sync);
+    return toBuilder().damage(Optional.of(why)).build();
   }
 
   public SnapshotRecord withSync(VolumeSync.Result result) {
-    return new SnapshotRecord(
-        id, volume, epoch, request, content, state, damage, Optional.of(result));
+    return toBuilder().sync(Optional.of(result)).build();
   }
 
   /**
@@ -238,5 +237,58 @@ public record SnapshotRecord(
         in.hasSyncProblem()
             ? Optional.of(new VolumeSync.Result(in.getSyncProblem()))
             : Optional.empty());
+  }
+
+  private Builder toBuilder() {
+    return new Builder(this);
+  }
+
+  /** Copies a record with changes. Only the components that can change have a setter. */
+  private static final class Builder {
+    private final SnapshotRecord original;
+    private Content content;
+    private State state;
+    private Optional<String> damage;
+    private Optional<VolumeSync.Result> sync;
+
+    Builder(SnapshotRecord original) {
+      this.original = original;
+      this.content = original.content;
+      this.state = original.state;
+      this.damage = original.damage;
+      this.sync = original.sync;
+    }
+
+    Builder content(Content content) {
+      this.content = content;
+      return this;
+    }
+
+    Builder state(State state) {
+      this.state = state;
+      return this;
+    }
+
+    Builder damage(Optional<String> damage) {
+      this.damage = damage;
+      return this;
+    }
+
+    Builder sync(Optional<VolumeSync.Result> sync) {
+      this.sync = sync;
+      return this;
+    }
+
+    SnapshotRecord build() {
+      return new SnapshotRecord(
+          original.id,
+          original.volume,
+          original.epoch,
+          original.request,
+          content,
+          state,
+          damage,
+          sync);
+    }
   }
 }
