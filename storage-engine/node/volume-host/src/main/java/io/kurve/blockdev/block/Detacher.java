@@ -23,12 +23,12 @@ final class Detacher {
 
   private final Attachments attachments;
   private final Devices devices;
-  private final GivingUp givingUp;
+  private final AttachmentReleaser releaser;
 
-  Detacher(Attachments attachments, Devices devices, GivingUp givingUp) {
+  Detacher(Attachments attachments, Devices devices, AttachmentReleaser releaser) {
     this.attachments = attachments;
     this.devices = devices;
-    this.givingUp = givingUp;
+    this.releaser = releaser;
   }
 
   void detach(VolumeAttachment attachment, Duration flush)
@@ -178,7 +178,7 @@ final class Detacher {
    */
   boolean closeVolume(BlockVolume volume, Duration deadline) throws InterruptedException {
     CompletableFuture<Void> closed =
-        givingUp
+        releaser
             .start(volume.attachment() + " of volume " + volume.volume().name(), volume::close)
             .thenRun(() -> devices.forget(volume.attachment()));
     try {

@@ -37,13 +37,13 @@ public final class Openings {
   private final VolumeOpener opener;
   private final OpeningNotes notes;
   private final Devices devices;
-  private final GivingUp givingUp;
+  private final AttachmentReleaser releaser;
 
-  public Openings(VolumeOpener opener, RunDirectory run, Devices devices, GivingUp givingUp) {
+  public Openings(VolumeOpener opener, RunDirectory run, Devices devices, AttachmentReleaser releaser) {
     this.opener = opener;
     this.notes = new OpeningNotes(run.openings());
     this.devices = devices;
-    this.givingUp = givingUp;
+    this.releaser = releaser;
   }
 
   BlockVolume open(String volumeName, TakeOver takeOver, Duration deadline)
@@ -104,7 +104,7 @@ public final class Openings {
 
   private void giveUp(Note note, BlockVolume volume) {
     var unused =
-        givingUp
+        releaser
             .start(volume.attachment() + " (opened after its attach timed out)", volume::close)
             .thenRun(() -> end(note));
   }
@@ -119,7 +119,7 @@ public final class Openings {
     List<CompletableFuture<Void>> all = new ArrayList<>();
     for (Note note : notes.left()) {
       all.add(
-          givingUp
+          releaser
               .start(
                   "a killed host's unfinished attach of volume " + note.volumeName(),
                   () -> giveUp(note, host, metadata))

@@ -33,13 +33,13 @@ public final class VolumeHost implements VolumeHostService {
   public VolumeHost(
       Openings openings,
       Devices devices,
-      GivingUp givingUp,
+      AttachmentReleaser releaser,
       Executor executor,
       Conditions timeout) {
     this.devices = devices;
     this.timeout = timeout;
     this.operations = new Operations(executor);
-    this.detacher = new Detacher(attachments, devices, givingUp);
+    this.detacher = new Detacher(attachments, devices, releaser);
     this.attacher = new Attacher(attachments, openings, devices, detacher, timeout.flush());
     this.termination = new Termination(attachments, devices, detacher);
   }

@@ -1,7 +1,7 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.block.AttachmentReleaser;
 import io.kurve.blockdev.block.BlockDevices;
-import io.kurve.blockdev.block.GivingUp;
 import io.kurve.blockdev.block.Inheritance;
 import io.kurve.blockdev.block.Keeping;
 import io.kurve.blockdev.block.Leftovers;
@@ -136,11 +136,11 @@ final class VolumeHostProcess implements AutoCloseable {
     ExecutorService operations =
         new ThreadPoolExecutor(0, OPERATIONS, 30, TimeUnit.SECONDS, new SynchronousQueue<>());
     part(operations::shutdownNow);
-    GivingUp givingUp = new GivingUp(new SystemRandom());
-    Openings openings = new Openings(client::open, run, kernel.devices(), givingUp);
+    AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
+    Openings openings = new Openings(client::open, run, kernel.devices(), releaser);
     VolumeHost host =
         new VolumeHost(
-            openings, kernel.devices(), givingUp, operations, VolumeHost.Conditions.STANDARD);
+            openings, kernel.devices(), releaser, operations, VolumeHost.Conditions.STANDARD);
     Served served = new Served(host);
     if (link.isPresent() && arguments.restartedBy() == RestartedBy.SUPERVISOR) {
       part(() -> leaveToKeeper(served, link.get()));
@@ -166,7 +166,7 @@ final class VolumeHostProcess implements AutoCloseable {
     kernel.leftovers().clear();
     link.ifPresent(this::serveUnder);
     forgetOtherClusters(run, arguments.clusterId(), kernel.leftovers(), openings);
-    giveUpPredecessors(arguments.host(), kernel.leftovers(), openings, mds.metadata(), givingUp);
+    giveUpPredecessors(arguments.host(), kernel.leftovers(), openings, mds.metadata(), releaser);
 
     part(
         ControlServer.startOnSocket(
@@ -324,12 +324,12 @@ final class VolumeHostProcess implements AutoCloseable {
       Leftovers leftovers,
       Openings openings,
       MetadataService metadata,
-      GivingUp givingUp)
+      AttachmentReleaser releaser)
       throws IOException, InterruptedException {
     List<CompletableFuture<Void>> all = new ArrayList<>(openings.giveUpLeftovers(host, metadata));
     for (AttachmentId attachment : leftovers.attachments()) {
       all.add(
-          givingUp
+          releaser
               .start(attachment + " of a killed host", () -> metadata.close(host, attachment))
               .thenRun(() -> forget(leftovers, attachment)));
     }

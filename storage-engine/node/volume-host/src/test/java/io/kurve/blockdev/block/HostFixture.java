@@ -93,12 +93,12 @@ public final class HostFixture implements AutoCloseable {
             new FuseMetrics(new CollectorRegistry()),
             faults);
     Devices devices = new Devices(mounts, loops, links, run.lost());
-    GivingUp givingUp = new GivingUp(new SystemRandom());
+    AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
     this.host =
         new VolumeHost(
-            new Openings(this::open, run, devices, givingUp),
+            new Openings(this::open, run, devices, releaser),
             devices,
-            givingUp,
+            releaser,
             executor,
             patience);
   }

@@ -2,8 +2,8 @@ package io.kurve.blockdev.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.blockdev.block.AttachmentReleaser;
 import io.kurve.blockdev.block.BlockDevices;
-import io.kurve.blockdev.block.GivingUp;
 import io.kurve.blockdev.block.HostFixture;
 import io.kurve.blockdev.block.Inheritance;
 import io.kurve.blockdev.block.Openings;
@@ -71,7 +71,7 @@ class HandOverTest {
               new CollectorRegistry(),
               (what, cause) -> new AssertionError(what, cause));
       ExecutorService executor = Executors.newFixedThreadPool(4);
-      GivingUp givingUp = new GivingUp(new SystemRandom());
+      AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
       VolumeHost host =
           new VolumeHost(
               new Openings(
@@ -79,9 +79,9 @@ class HandOverTest {
                       CompletableFuture.completedFuture(volume(directory, name)),
                   run,
                   kernel.devices(),
-                  givingUp),
+                  releaser),
               kernel.devices(),
-              givingUp,
+              releaser,
               executor,
               VolumeHost.Conditions.STANDARD);
       Inheritance inheritance =

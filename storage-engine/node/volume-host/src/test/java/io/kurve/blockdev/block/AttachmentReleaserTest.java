@@ -14,15 +14,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(300)
-class GivingUpTest {
-  private final GivingUp givingUp = new GivingUp(new SystemRandom());
+class AttachmentReleaserTest {
+  private final AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
 
   @Test
   void asksAgainWhileTheClusterIsAway() throws Exception {
     AtomicInteger asked = new AtomicInteger();
 
     var unused =
-        givingUp
+        releaser
             .start(
                 "attachment-1",
                 () ->
@@ -37,7 +37,7 @@ class GivingUpTest {
   @ParameterizedTest
   @EnumSource(names = {"FENCED", "NOT_FOUND"})
   void whatIsGoneIsGivenUp(ErrorCode gone) {
-    assertThat(givingUp.start("attachment-1", () -> failed(gone))).isCompleted();
+    assertThat(releaser.start("attachment-1", () -> failed(gone))).isCompleted();
   }
 
   private static CompletableFuture<Void> failed(ErrorCode code) {

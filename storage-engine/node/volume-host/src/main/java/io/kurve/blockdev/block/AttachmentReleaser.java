@@ -15,26 +15,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives attachments up that this host has no use for any more, with patience: as long as the
- * cluster counts them, nobody else can attach or delete the volume.
+ * Releases the attachments that this host no longer needs, and retries with backoff. While the
+ * cluster counts an attachment, no other host can attach the volume and nobody can delete it.
  */
-public final class GivingUp {
-  private static final Logger LOG = LoggerFactory.getLogger(GivingUp.class);
+public final class AttachmentReleaser {
+  private static final Logger LOG = LoggerFactory.getLogger(AttachmentReleaser.class);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
-  /** About half an hour: then it takes a person. */
+  /** About half an hour. After that, an administrator must fence the attachment. */
   private static final int ATTEMPTS = 60;
 
   private final RandomSource random;
 
-  public GivingUp(RandomSource random) {
+  public AttachmentReleaser(RandomSource random) {
     this.random = random;
   }
 
   /**
-   * @param close asked again until it ends well, or says that the attachment is gone
-   * @return ends when it is given up, exceptionally when that took too long
+   * @param close repeated until it succeeds or reports that the attachment is gone
+   * @return completes when the attachment is released, and fails if the last attempt has failed
    */
   public CompletableFuture<Void> start(String attachment, Supplier<CompletionStage<Void>> close) {
     return attempt(attachment, close, 1);
@@ -75,7 +75,7 @@ public final class GivingUp {
         && (known.code() == ErrorCode.FENCED || known.code() == ErrorCode.NOT_FOUND);
   }
 
-  /** Doubles up to the longest, half of it by chance. */
+  /** The pause doubles up to its limit, and its second half is random. */
   private long pauseMillis(int number) {
     long pause =
         Math.min(LONGEST_PAUSE.toMillis(), FIRST_PAUSE.toMillis() << Math.min(number - 1, 10));
