@@ -20,19 +20,19 @@ final class Attacher {
   private static final Logger LOG = LoggerFactory.getLogger(Attacher.class);
 
   private final Attachments attachments;
-  private final Openings openings;
+  private final AttachmentOpener attachmentOpener;
   private final Devices devices;
   private final Detacher detacher;
   private final Duration flushTimeout;
 
   Attacher(
       Attachments attachments,
-      Openings openings,
+      AttachmentOpener attachmentOpener,
       Devices devices,
       Detacher detacher,
       Duration flushTimeout) {
     this.attachments = attachments;
-    this.openings = openings;
+    this.attachmentOpener = attachmentOpener;
     this.devices = devices;
     this.detacher = detacher;
     this.flushTimeout = flushTimeout;
@@ -102,7 +102,8 @@ final class Attacher {
       throws IOException, InterruptedException {
     boolean opened = false;
     try {
-      BlockVolume volume = openings.open(attachment.volumeName(), takeOver, Operations.DEADLINE);
+      BlockVolume volume =
+          attachmentOpener.open(attachment.volumeName(), takeOver, Operations.DEADLINE);
       try {
         Device device = createDevice(attachment, volume);
         opened(attachment, device);

@@ -31,7 +31,7 @@ public final class VolumeHost implements VolumeHostService {
    * @param timeout {@link Conditions#STANDARD}
    */
   public VolumeHost(
-      Openings openings,
+      AttachmentOpener attachmentOpener,
       Devices devices,
       AttachmentReleaser releaser,
       Executor executor,
@@ -40,7 +40,7 @@ public final class VolumeHost implements VolumeHostService {
     this.timeout = timeout;
     this.operations = new Operations(executor);
     this.detacher = new Detacher(attachments, devices, releaser);
-    this.attacher = new Attacher(attachments, openings, devices, detacher, timeout.flush());
+    this.attacher = new Attacher(attachments, attachmentOpener, devices, detacher, timeout.flush());
     this.termination = new Termination(attachments, devices, detacher);
   }
 

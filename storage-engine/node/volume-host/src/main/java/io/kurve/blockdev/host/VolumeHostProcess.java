@@ -1,11 +1,11 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.block.AttachmentOpener;
 import io.kurve.blockdev.block.AttachmentReleaser;
 import io.kurve.blockdev.block.BlockDevices;
 import io.kurve.blockdev.block.Inheritance;
 import io.kurve.blockdev.block.Keeping;
 import io.kurve.blockdev.block.Leftovers;
-import io.kurve.blockdev.block.Openings;
 import io.kurve.blockdev.block.RunDirectory;
 import io.kurve.blockdev.block.VolumeHost;
 import io.kurve.blockdev.keeper.KeptAttachment;
@@ -137,10 +137,10 @@ final class VolumeHostProcess implements AutoCloseable {
         new ThreadPoolExecutor(0, OPERATIONS, 30, TimeUnit.SECONDS, new SynchronousQueue<>());
     part(operations::shutdownNow);
     AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
-    Openings openings = new Openings(client::open, run, kernel.devices(), releaser);
+    AttachmentOpener attachmentOpener = new AttachmentOpener(client::open, run, kernel.devices(), releaser);
     VolumeHost host =
         new VolumeHost(
-            openings, kernel.devices(), releaser, operations, VolumeHost.Conditions.STANDARD);
+            attachmentOpener, kernel.devices(), releaser, operations, VolumeHost.Conditions.STANDARD);
     Served served = new Served(host);
     if (link.isPresent() && arguments.restartedBy() == RestartedBy.SUPERVISOR) {
       part(() -> leaveToKeeper(served, link.get()));
@@ -165,8 +165,8 @@ final class VolumeHostProcess implements AutoCloseable {
     mounts.inherit(left.stream().filter(KeptAttachment::isMount).toList());
     kernel.leftovers().clear();
     link.ifPresent(this::serveUnder);
-    forgetOtherClusters(run, arguments.clusterId(), kernel.leftovers(), openings);
-    giveUpPredecessors(arguments.host(), kernel.leftovers(), openings, mds.metadata(), releaser);
+    forgetOtherClusters(run, arguments.clusterId(), kernel.leftovers(), attachmentOpener);
+    giveUpPredecessors(arguments.host(), kernel.leftovers(), attachmentOpener, mds.metadata(), releaser);
 
     part(
         ControlServer.startOnSocket(
@@ -302,7 +302,7 @@ final class VolumeHostProcess implements AutoCloseable {
 
   /** In this cluster their ids are somebody else's, or nobody's. */
   private static void forgetOtherClusters(
-      RunDirectory run, ClusterId own, Leftovers leftovers, Openings openings) throws IOException {
+      RunDirectory run, ClusterId own, Leftovers leftovers, AttachmentOpener attachmentOpener) throws IOException {
     Optional<ClusterId> other = run.otherCluster(own);
     if (other.isPresent()) {
       List<AttachmentId> theirs = leftovers.attachments();
@@ -313,7 +313,7 @@ final class VolumeHostProcess implements AutoCloseable {
           other.get(),
           theirs);
       theirs.forEach(attachment -> forget(leftovers, attachment));
-      openings.forgetLeftovers();
+      attachmentOpener.forgetLeftovers();
     }
     run.claim(own);
   }
@@ -322,11 +322,11 @@ final class VolumeHostProcess implements AutoCloseable {
   private static void giveUpPredecessors(
       String host,
       Leftovers leftovers,
-      Openings openings,
+      AttachmentOpener attachmentOpener,
       MetadataService metadata,
       AttachmentReleaser releaser)
       throws IOException, InterruptedException {
-    List<CompletableFuture<Void>> all = new ArrayList<>(openings.giveUpLeftovers(host, metadata));
+    List<CompletableFuture<Void>> all = new ArrayList<>(attachmentOpener.giveUpLeftovers(host, metadata));
     for (AttachmentId attachment : leftovers.attachments()) {
       all.add(
           releaser

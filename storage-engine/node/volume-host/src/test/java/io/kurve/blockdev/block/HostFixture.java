@@ -96,7 +96,7 @@ public final class HostFixture implements AutoCloseable {
     AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
     this.host =
         new VolumeHost(
-            new Openings(this::open, run, devices, releaser),
+            new AttachmentOpener(this::open, run, devices, releaser),
             devices,
             releaser,
             executor,

@@ -2,11 +2,11 @@ package io.kurve.blockdev.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.blockdev.block.AttachmentOpener;
 import io.kurve.blockdev.block.AttachmentReleaser;
 import io.kurve.blockdev.block.BlockDevices;
 import io.kurve.blockdev.block.HostFixture;
 import io.kurve.blockdev.block.Inheritance;
-import io.kurve.blockdev.block.Openings;
 import io.kurve.blockdev.block.RunDirectory;
 import io.kurve.blockdev.block.VolumeHost;
 import io.kurve.blockdev.keeper.KeptAttachment;
@@ -74,7 +74,7 @@ class HandOverTest {
       AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
       VolumeHost host =
           new VolumeHost(
-              new Openings(
+              new AttachmentOpener(
                   (name, request, takeOver) ->
                       CompletableFuture.completedFuture(volume(directory, name)),
                   run,

@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens volumes so that each attachment is known to this host's directory at any time: first by a
- * note of the request, then by the attachment's own directory.
+ * Opens volumes so that the run directory records each attachment at all times: first in a note of
+ * the request, then in the attachment's own directory. If this host dies, its successor can
+ * therefore find and release every attachment.
  *
  * <pre>
  *   note       |=========================|            opening/REQUEST-ID
@@ -31,15 +32,16 @@ import org.slf4j.LoggerFactory;
  *              asked      answered
  * </pre>
  */
-public final class Openings {
-  private static final Logger LOG = LoggerFactory.getLogger(Openings.class);
+public final class AttachmentOpener {
+  private static final Logger LOG = LoggerFactory.getLogger(AttachmentOpener.class);
 
   private final VolumeOpener opener;
   private final OpeningNotes notes;
   private final Devices devices;
   private final AttachmentReleaser releaser;
 
-  public Openings(VolumeOpener opener, RunDirectory run, Devices devices, AttachmentReleaser releaser) {
+  public AttachmentOpener(
+      VolumeOpener opener, RunDirectory run, Devices devices, AttachmentReleaser releaser) {
     this.opener = opener;
     this.notes = new OpeningNotes(run.openings());
     this.devices = devices;
