@@ -42,14 +42,14 @@ public record BlockDevices(
             new FuseMetrics(registry),
             faults);
     return new BlockDevices(
-        new Devices(mounts, loops, links, run.lost(), held.keeping()),
+        new Devices(mounts, loops, links, run.lost(), held.descriptorStore()),
         mounts,
         new Leftovers(posix, loops, links, run.mounts()),
         descriptors);
   }
 
   /**
-   * @param keeping who holds them too
+   * @param descriptorStore holds copies of the descriptors outside this process
    */
-  public record Held(DescriptorOwner descriptors, Keeping keeping) {}
+  public record Held(DescriptorOwner descriptors, DescriptorStore descriptorStore) {}
 }

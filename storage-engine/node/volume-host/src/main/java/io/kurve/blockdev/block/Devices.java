@@ -37,20 +37,24 @@ public final class Devices {
   private final LoopDevices loops;
   private final DeviceLinks links;
   private final LostDevices lost;
-  private final Keeping keeping;
+  private final DescriptorStore descriptorStore;
 
   /** Devices that die with this process. */
   public Devices(FuseMounts mounts, LoopDevices loops, DeviceLinks links, LostDevices lost) {
-    this(mounts, loops, links, lost, Keeping.NONE);
+    this(mounts, loops, links, lost, DescriptorStore.NONE);
   }
 
   Devices(
-      FuseMounts mounts, LoopDevices loops, DeviceLinks links, LostDevices lost, Keeping keeping) {
+      FuseMounts mounts,
+      LoopDevices loops,
+      DeviceLinks links,
+      LostDevices lost,
+      DescriptorStore descriptorStore) {
     this.mounts = mounts;
     this.loops = loops;
     this.links = links;
     this.lost = lost;
-    this.keeping = keeping;
+    this.descriptorStore = descriptorStore;
   }
 
   /** Says early what can't work. */
@@ -73,7 +77,7 @@ public final class Devices {
       try {
         verify(opened, loop);
         Device device = new Device(opened, mount, loop, link(opened, loop));
-        keeping.deposit(device);
+        descriptorStore.deposit(device);
         return device;
       } catch (IOException | RuntimeException e) {
         loop.release(() -> {});
@@ -104,7 +108,7 @@ public final class Devices {
 
   /** Who uses it, other than those who hold it for us. */
   DeviceUsers users(Device device) throws IOException {
-    return device.loop().users(keeping.processes());
+    return device.loop().users(descriptorStore.processes());
   }
 
   /**
@@ -161,7 +165,7 @@ public final class Devices {
     long ignored = Files.size(device.mount().file());
     device.loop().grow();
     verifySize(device.volume().volume(), device.loop());
-    keeping.deposit(device);
+    descriptorStore.deposit(device);
   }
 
   /** What only the kernel's cache has becomes durable, or this fails. */
@@ -178,9 +182,11 @@ public final class Devices {
     AttachmentId attachment = device.volume().attachment();
     try {
       // Who holds it for us counts as a user: the kernel would not let it go.
-      device.loop().releaseUnused(late, () -> keeping.remove(attachment), () -> removeLink(device));
+      device
+          .loop()
+          .releaseUnused(late, () -> descriptorStore.remove(attachment), () -> removeLink(device));
     } catch (KurveException e) {
-      keeping.deposit(device);
+      descriptorStore.deposit(device);
       throw e;
     }
     removeRest(device);
@@ -204,7 +210,7 @@ public final class Devices {
 
   /** After an abort: what still uses the device keeps a dead one until it lets go. */
   void releaseByForce(Device device) throws IOException, InterruptedException {
-    keeping.remove(device.volume().attachment());
+    descriptorStore.remove(device.volume().attachment());
     lost.note(new BoundLoop(device.loop().number(), device.mount().file()));
     device.loop().release(() -> removeLink(device));
     removeRest(device);

@@ -35,19 +35,19 @@ public final class Inheritance {
   private final FuseMounts mounts;
   private final Devices devices;
   private final DescriptorOwner descriptors;
-  private final Keeping keeping;
+  private final DescriptorStore descriptorStore;
   private final Function<Resumption, CompletionStage<BlockVolume>> resume;
 
   public Inheritance(
       FuseMounts mounts,
       Devices devices,
       DescriptorOwner descriptors,
-      Keeping keeping,
+      DescriptorStore descriptorStore,
       Function<Resumption, CompletionStage<BlockVolume>> resume) {
     this.mounts = mounts;
     this.devices = devices;
     this.descriptors = descriptors;
-    this.keeping = keeping;
+    this.descriptorStore = descriptorStore;
     this.resume = resume;
   }
 
@@ -124,7 +124,7 @@ public final class Inheritance {
     } catch (IOException e) {
       LOG.warn("could not abort the FUSE connection of {}", kept.attachment(), e);
     }
-    keeping.remove(kept.attachment());
+    descriptorStore.remove(kept.attachment());
     for (OwnedDescriptor descriptor : descriptors.of(kept.attachment())) {
       descriptors.close(kept.attachment(), descriptor.role());
     }

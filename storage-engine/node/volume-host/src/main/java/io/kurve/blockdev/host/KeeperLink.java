@@ -1,7 +1,7 @@
 package io.kurve.blockdev.host;
 
 import io.kurve.blockdev.block.AttachmentState.Device;
-import io.kurve.blockdev.block.Keeping;
+import io.kurve.blockdev.block.DescriptorStore;
 import io.kurve.blockdev.fuse.FuseLimits;
 import io.kurve.blockdev.keeper.KeeperChannel;
 import io.kurve.blockdev.keeper.KeeperMessage;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * A host's connection to its keeper. When the keeper dies the host serves on, looks for another one
  * and deposits all with it.
  */
-final class KeeperLink implements Keeping {
+final class KeeperLink implements DescriptorStore {
   private static final Logger LOG = LoggerFactory.getLogger(KeeperLink.class);
 
   /** After a reboot the keeper starts beside all else of its node. */

@@ -3,8 +3,8 @@ package io.kurve.blockdev.host;
 import io.kurve.blockdev.block.AttachmentOpener;
 import io.kurve.blockdev.block.AttachmentReleaser;
 import io.kurve.blockdev.block.BlockDevices;
+import io.kurve.blockdev.block.DescriptorStore;
 import io.kurve.blockdev.block.Inheritance;
-import io.kurve.blockdev.block.Keeping;
 import io.kurve.blockdev.block.Leftovers;
 import io.kurve.blockdev.block.RunDirectory;
 import io.kurve.blockdev.block.VolumeHost;
@@ -129,7 +129,7 @@ final class VolumeHostProcess implements AutoCloseable {
         BlockDevices.in(
             run,
             arguments.places().links(),
-            new BlockDevices.Held(descriptors, keepingOf(link)),
+            new BlockDevices.Held(descriptors, descriptorStoreOf(link)),
             posix,
             registry,
             faults);
@@ -137,10 +137,15 @@ final class VolumeHostProcess implements AutoCloseable {
         new ThreadPoolExecutor(0, OPERATIONS, 30, TimeUnit.SECONDS, new SynchronousQueue<>());
     part(operations::shutdownNow);
     AttachmentReleaser releaser = new AttachmentReleaser(new SystemRandom());
-    AttachmentOpener attachmentOpener = new AttachmentOpener(client::open, run, kernel.devices(), releaser);
+    AttachmentOpener attachmentOpener =
+        new AttachmentOpener(client::open, run, kernel.devices(), releaser);
     VolumeHost host =
         new VolumeHost(
-            attachmentOpener, kernel.devices(), releaser, operations, VolumeHost.Conditions.STANDARD);
+            attachmentOpener,
+            kernel.devices(),
+            releaser,
+            operations,
+            VolumeHost.Conditions.STANDARD);
     Served served = new Served(host);
     if (link.isPresent() && arguments.restartedBy() == RestartedBy.SUPERVISOR) {
       part(() -> leaveToKeeper(served, link.get()));
@@ -154,7 +159,7 @@ final class VolumeHostProcess implements AutoCloseable {
         new Mounter.Kernel(
             posix,
             descriptors,
-            keepingOf(link),
+            descriptorStoreOf(link),
             new MountPoints(posix, arguments.places().run()),
             kernel.mounts().buffers(),
             faults);
@@ -166,7 +171,8 @@ final class VolumeHostProcess implements AutoCloseable {
     kernel.leftovers().clear();
     link.ifPresent(this::serveUnder);
     forgetOtherClusters(run, arguments.clusterId(), kernel.leftovers(), attachmentOpener);
-    giveUpPredecessors(arguments.host(), kernel.leftovers(), attachmentOpener, mds.metadata(), releaser);
+    giveUpPredecessors(
+        arguments.host(), kernel.leftovers(), attachmentOpener, mds.metadata(), releaser);
 
     part(
         ControlServer.startOnSocket(
@@ -204,8 +210,8 @@ final class VolumeHostProcess implements AutoCloseable {
         : Optional.empty();
   }
 
-  private static Keeping keepingOf(Optional<KeeperLink> link) {
-    return link.isPresent() ? link.get() : Keeping.NONE;
+  private static DescriptorStore descriptorStoreOf(Optional<KeeperLink> link) {
+    return link.isPresent() ? link.get() : DescriptorStore.NONE;
   }
 
   private static void goOn(
@@ -221,7 +227,7 @@ final class VolumeHostProcess implements AutoCloseable {
             kernel.mounts(),
             kernel.devices(),
             kernel.descriptors(),
-            keepingOf(link),
+            descriptorStoreOf(link),
             client::resume);
     if (ours) {
       kernel.leftovers().keep(inheritance.goOn(left, host));
@@ -302,7 +308,8 @@ final class VolumeHostProcess implements AutoCloseable {
 
   /** In this cluster their ids are somebody else's, or nobody's. */
   private static void forgetOtherClusters(
-      RunDirectory run, ClusterId own, Leftovers leftovers, AttachmentOpener attachmentOpener) throws IOException {
+      RunDirectory run, ClusterId own, Leftovers leftovers, AttachmentOpener attachmentOpener)
+      throws IOException {
     Optional<ClusterId> other = run.otherCluster(own);
     if (other.isPresent()) {
       List<AttachmentId> theirs = leftovers.attachments();
@@ -326,7 +333,8 @@ final class VolumeHostProcess implements AutoCloseable {
       MetadataService metadata,
       AttachmentReleaser releaser)
       throws IOException, InterruptedException {
-    List<CompletableFuture<Void>> all = new ArrayList<>(attachmentOpener.giveUpLeftovers(host, metadata));
+    List<CompletableFuture<Void>> all =
+        new ArrayList<>(attachmentOpener.giveUpLeftovers(host, metadata));
     for (AttachmentId attachment : leftovers.attachments()) {
       all.add(
           releaser

@@ -31,14 +31,14 @@ record MountDeposit(Store store, KeptAttachment kept) {
   private static final long LEAST_ID = 1L << 62;
 
   /** This process's descriptors and their keeper. */
-  record Store(Posix posix, DescriptorOwner descriptors, MountKeeping keeping) {
+  record Store(Posix posix, DescriptorOwner descriptors, MountDescriptorStore descriptorStore) {
     OwnedDescriptor descriptor(AttachmentId id, Role role) {
       return descriptors.of(id).get(role.ordinal());
     }
 
     /** The kernel aborts the connection, unless it has ended already. */
     void release(AttachmentId id) {
-      keeping.remove(id);
+      descriptorStore.remove(id);
       for (Role role : Role.values()) {
         descriptors.close(id, role);
       }
@@ -76,7 +76,7 @@ record MountDeposit(Store store, KeptAttachment kept) {
     if (keys.isPresent()) {
       KeyFile.of(descriptor).write(keys.get());
     }
-    store.keeping().deposit(kept);
+    store.descriptorStore().deposit(kept);
     return new MountDeposit(store, kept);
   }
 

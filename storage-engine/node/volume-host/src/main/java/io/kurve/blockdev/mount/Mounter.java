@@ -41,7 +41,7 @@ public final class Mounter {
   public record Kernel(
       Posix posix,
       DescriptorOwner descriptors,
-      MountKeeping keeping,
+      MountDescriptorStore descriptorStore,
       MountPoints points,
       SharedBuffers buffers,
       FaultHandler faults) {}
@@ -57,7 +57,8 @@ public final class Mounter {
     this.host = host;
     this.bootId = Files.readString(BOOT_ID).strip();
     this.kernel = kernel;
-    this.store = new MountDeposit.Store(kernel.posix(), kernel.descriptors(), kernel.keeping());
+    this.store =
+        new MountDeposit.Store(kernel.posix(), kernel.descriptors(), kernel.descriptorStore());
     this.clients = clients;
     this.backends = backends;
   }

@@ -478,8 +478,8 @@ class MountHostTest {
   }
 
   private MountHost startHost() throws IOException {
-    MountKeeping keeping =
-        new MountKeeping() {
+    MountDescriptorStore descriptorStore =
+        new MountDescriptorStore() {
           @Override
           public void deposit(KeptAttachment one) {
             kept.put(one.attachment(), OldKernel.withoutResending(one));
@@ -496,7 +496,12 @@ class MountHostTest {
         new Mounter(
             "node",
             new Mounter.Kernel(
-                posix, descriptors, keeping, new MountPoints(posix, folder), buffers, FAULTS),
+                posix,
+                descriptors,
+                descriptorStore,
+                new MountPoints(posix, folder),
+                buffers,
+                FAULTS),
             new CachedMounts(
                 cache,
                 new CacheLimits(64 << 20, 0),

@@ -2,15 +2,18 @@ package io.kurve.blockdev.block;
 
 import io.kurve.blockdev.block.AttachmentState.Device;
 import io.kurve.blockdev.keeper.KeptAttachment;
-import io.kurve.blockdev.mount.MountKeeping;
+import io.kurve.blockdev.mount.MountDescriptorStore;
 import io.kurve.core.id.AttachmentId;
 import java.util.Set;
 
-/** Where an attachment's descriptors are held besides this process. */
-public interface Keeping extends MountKeeping {
-  /** Nobody holds them: devices die with this process. */
-  Keeping NONE =
-      new Keeping() {
+/**
+ * Holds copies of attachments' file descriptors outside this process, so that devices and mounts
+ * survive a restart of the volume host. In production, the keeper holds the copies.
+ */
+public interface DescriptorStore extends MountDescriptorStore {
+  /** Holds nothing, so devices end with this process. */
+  DescriptorStore NONE =
+      new DescriptorStore() {
         @Override
         public void deposit(Device device) {
           // nowhere
@@ -32,9 +35,12 @@ public interface Keeping extends MountKeeping {
         }
       };
 
-  /** In place of what was deposited of the attachment before. Held when it ends, or logged. */
+  /**
+   * Replaces the attachment's earlier deposit. When this returns, the descriptors are held or a
+   * warning is logged.
+   */
   void deposit(Device device);
 
-  /** Who has devices open for us. */
+  /** The ids of the processes that hold devices open for this host. */
   Set<Long> processes();
 }

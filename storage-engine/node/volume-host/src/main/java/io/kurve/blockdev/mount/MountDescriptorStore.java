@@ -3,8 +3,8 @@ package io.kurve.blockdev.mount;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.core.id.AttachmentId;
 
-/** Where a mount's descriptors are held besides this process. */
-public interface MountKeeping {
+/** Holds copies of mounts' file descriptors outside this process, so that mounts outlive it. */
+public interface MountDescriptorStore {
   /** When this returns, the descriptors are held or a warning is logged. */
   void deposit(KeptAttachment kept);
 
