@@ -66,7 +66,7 @@ final class KeeperProcess {
 
   private final KeeperCore core;
   private final KeeperSocket socket;
-  private final Deposits deposits;
+  private final KeptDescriptors keptDescriptors;
   private final Map<Long, KeeperChannel> hosts = new TreeMap<>();
   private final Map<Long, Integer> watched = new TreeMap<>();
   private final List<KeeperChannel> callers = new ArrayList<>();
@@ -76,7 +76,7 @@ final class KeeperProcess {
     this.arguments = arguments;
     this.core = new KeeperCore(arguments.restartedBy());
     this.processes = new PosixProcesses(posix);
-    this.deposits = new Deposits(posix);
+    this.keptDescriptors = new KeptDescriptors(posix);
     this.socket = new KeeperSocket(posix, listener);
     this.lockFile = lockFile;
   }
@@ -212,8 +212,8 @@ final class KeeperProcess {
         case KeeperMessage.Replace _ ->
             events.add(() -> ended.contains(from) ? List.of() : replace(from.channel()));
         case KeeperMessage.Deposit deposit -> {
-          if (received.descriptors().size() != Deposits.DESCRIPTORS) {
-            deposits.close(received.descriptors());
+          if (received.descriptors().size() != KeptDescriptors.DESCRIPTORS) {
+            keptDescriptors.close(received.descriptors());
             throw new KurveException(
                 ErrorCode.INTERNAL, deposit.kept().attachment() + " came without descriptors", "");
           }
@@ -221,7 +221,7 @@ final class KeeperProcess {
           events.add(() -> ofHost(from, core::depositsAlive));
         }
         case KeeperMessage.Remove remove -> {
-          deposits.remove(remove.attachment());
+          keptDescriptors.remove(remove.attachment());
           answer(from.channel(), new KeeperMessage.Done());
         }
         case KeeperMessage.Given _,
@@ -277,7 +277,7 @@ final class KeeperProcess {
 
   private KeeperMessage put(KeptAttachment kept, List<Integer> descriptors) {
     try {
-      deposits.put(kept, descriptors);
+      keptDescriptors.put(kept, descriptors);
       core.deposited();
       return new KeeperMessage.Done();
     } catch (PosixException e) {
@@ -348,16 +348,16 @@ final class KeeperProcess {
       case Action.Replaced replaced -> answerCallers(new KeeperMessage.Done());
       case Action.NotReplaced not -> answerCallers(new KeeperMessage.Refused(not.why()));
       case Action.EndWhenEmpty _ -> {
-        if (deposits.all().isEmpty()) {
+        if (keptDescriptors.all().isEmpty()) {
           perform(new Action.End(0));
         } else {
           LOG.warn(
               "not stopping until a volume host is serving, because {} devices would fail",
-              deposits.all().size());
+              keptDescriptors.all().size());
         }
       }
       case Action.End ended -> {
-        deposits.closeAll();
+        keptDescriptors.closeAll();
         end.complete(ended.code());
       }
     }
@@ -366,7 +366,7 @@ final class KeeperProcess {
   /** Not known before: a host of an earlier keeper may be asked to go before it has deposited. */
   private List<Action> unlessItCostsErrors(long pid) {
     List<Action> due = core.tookTooLong(pid);
-    if (due.isEmpty() || deposits.allResend()) {
+    if (due.isEmpty() || keptDescriptors.allResend()) {
       return due;
     }
     LOG.warn(
@@ -400,13 +400,13 @@ final class KeeperProcess {
   }
 
   private void give(long pid) {
-    LOG.info("sending volume host {} its {} attachments", pid, deposits.all().size());
+    LOG.info("sending volume host {} its {} attachments", pid, keptDescriptors.all().size());
     KeeperChannel channel = hosts.get(pid);
     if (channel == null) {
       return; // it has ended
     }
     try {
-      for (Deposits.Deposit deposit : deposits.all()) {
+      for (KeptDescriptors.Deposit deposit : keptDescriptors.all()) {
         channel.sendWaiting(
             new KeeperMessage.Given(deposit.kept()), deposit.descriptors().toArray(Integer[]::new));
       }
@@ -478,7 +478,7 @@ final class KeeperProcess {
           int code = child.isPresent() ? child.get().waitFor() : -1;
           tell(() -> {
             watched.remove(pid);
-            deposits.close(List.of(process));
+            keptDescriptors.close(List.of(process));
             return ended(pid, code);
           });
         });

@@ -11,10 +11,10 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The descriptors that a keeper holds, by attachment. Used by one thread at a time. */
-final class Deposits {
+/** The file descriptors that a keeper holds, by attachment. Used by one thread at a time. */
+final class KeptDescriptors {
   static final int DESCRIPTORS = 3;
-  private static final Logger LOG = LoggerFactory.getLogger(Deposits.class);
+  private static final Logger LOG = LoggerFactory.getLogger(KeptDescriptors.class);
 
   /**
    * @param descriptors FUSE connection, loop device, table of flights
@@ -24,11 +24,11 @@ final class Deposits {
   private final Posix posix;
   private final Map<AttachmentId, Deposit> all = new TreeMap<>();
 
-  Deposits(Posix posix) {
+  KeptDescriptors(Posix posix) {
     this.posix = posix;
   }
 
-  /** In place of what was there of that attachment. */
+  /** Replaces the attachment's earlier deposit, and closes the descriptors of that deposit. */
   void put(KeptAttachment kept, List<Integer> descriptors) throws PosixException {
     List<Integer> ordered = new ArrayList<>(descriptors);
     ordered.set(0, posix.raise(descriptors.getFirst()));
