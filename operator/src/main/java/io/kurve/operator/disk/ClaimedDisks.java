@@ -28,13 +28,13 @@ final class ClaimedDisks {
       Finding.not(Reason.Joining, "the disk's chunkserver is starting");
 
   private final Reconciliation reconciliation;
-  private final Sightings sightings;
+  private final DiskInventory inventory;
   private final DiskSurvey survey;
   private final DiskStatuses statuses;
 
   ClaimedDisks(DiskSurvey survey, DiskStatuses statuses) {
     this.reconciliation = survey.reconciliation();
-    this.sightings = survey.sightings();
+    this.inventory = survey.inventory();
     this.survey = survey;
     this.statuses = statuses;
   }
@@ -91,11 +91,11 @@ final class ClaimedDisks {
 
   private void watch(KurveDisk disk, Claim claim) {
     StoreId store = StoreId.parse(claim.storeId());
-    List<FoundDisk> seen = sightings.of(disk);
+    List<FoundDisk> seen = inventory.of(disk);
     String replace =
         "put the original disk back; otherwise its data is rebuilt on other disks, and deleting"
             + " this KurveDisk allows the disk to be claimed again";
-    if (sightings.answered(disk)
+    if (inventory.answered(disk)
         && DiskLinks.isFile(claim.link())
         && seen.stream().allMatch(DiskFiles::isPlanned)) {
       statuses.write(
@@ -107,7 +107,7 @@ final class ClaimedDisks {
               Reason.DiskMissing,
               "the file %s is missing, and is not created again — mount its folder, and delete the pod of the node's disk agent; if the file is lost or was drained, delete this KurveDisk"
                   .formatted(claim.link())));
-    } else if (sightings.answered(disk) && seen.isEmpty()) {
+    } else if (inventory.answered(disk) && seen.isEmpty()) {
       statuses.write(
           disk,
           State.Failed,
@@ -201,7 +201,7 @@ final class ClaimedDisks {
 
   /** Empty unless the spec now selects the disk for another pool than its own. */
   private String otherPool(KurveDisk disk, Claim claim) {
-    List<FoundDisk> seen = DiskSites.isOnClaim(disk) ? List.of() : sightings.of(disk);
+    List<FoundDisk> seen = DiskSites.isOnClaim(disk) ? List.of() : inventory.of(disk);
     return !seen.isEmpty()
             && Selection.choose(
                     reconciliation.spec(), survey.onNode(disk.getSpec().node(), seen.getFirst()))

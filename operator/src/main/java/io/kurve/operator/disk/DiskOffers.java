@@ -16,9 +16,9 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.disk.DiskInventory.ObservedDevice;
 import io.kurve.operator.disk.Selection.Choice;
 import io.kurve.operator.disk.Sharing.Verdict;
-import io.kurve.operator.disk.Sightings.Sighting;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Claims a disk that no cluster has claimed, or says why not (rule 28). */
 final class DiskOffers {
   private final Reconciliation reconciliation;
-  private final Sightings sightings;
+  private final DiskInventory inventory;
   private final DiskSurvey survey;
   private final DiskStatuses statuses;
   private final StorageNodes storageNodes;
@@ -44,7 +44,7 @@ final class DiskOffers {
 
   DiskOffers(DiskSurvey survey, DiskStatuses statuses) {
     this.reconciliation = survey.reconciliation();
-    this.sightings = survey.sightings();
+    this.inventory = survey.inventory();
     this.survey = survey;
     this.statuses = statuses;
     this.storageNodes = new StorageNodes(survey);
@@ -55,10 +55,10 @@ final class DiskOffers {
     if (disk.getSpec().confirmWipe() != null && survey.mayBeSwapped(disk)) {
       statuses.useUpConfirmation(disk);
     }
-    if (!sightings.answered(disk)) {
+    if (!inventory.answered(disk)) {
       return;
     }
-    FoundDisk now = sightings.of(disk).getFirst();
+    FoundDisk now = inventory.of(disk).getFirst();
     if (!Selection.sees(reconciliation.spec(), now) || !survey.nodes().containsKey(node)) {
       return;
     }
@@ -222,7 +222,7 @@ final class DiskOffers {
   }
 
   private Verdict sharing(KurveDisk disk, FoundDisk now) {
-    Optional<KurveDisk> silent = sightings.silentNamesake(now, reconciliation.id().toString());
+    Optional<KurveDisk> silent = inventory.silentNamesake(now, reconciliation.id().toString());
     if (silent.isPresent()) {
       return new Verdict.Undecided(
           "node %s has a disk of the same name, and no disk agent answers there — bring the node back, or add it to chunkservers.nodeSelector; if it is gone, delete KurveDisk %s"
@@ -234,8 +234,8 @@ final class DiskOffers {
         .orElseGet(() ->
             new Sharing(survey.agents())
                 .test(
-                    new Sighting(DiskSites.site(disk), now),
-                    sightings.lookalikes(DiskSites.site(disk), now)));
+                    new ObservedDevice(DiskSites.site(disk), now),
+                    inventory.lookalikes(DiskSites.site(disk), now)));
   }
 
   /** The place that a test has found, unless its node has lost that device or is gone. */
@@ -245,7 +245,7 @@ final class DiskOffers {
         .filter(place -> {
           String node = place.substring(0, place.indexOf(':'));
           return survey.found().containsKey(node)
-              ? sightings.lookalikes(DiskSites.site(disk), now).stream()
+              ? inventory.lookalikes(DiskSites.site(disk), now).stream()
                   .anyMatch(other -> other.place().equals(place))
               : survey.nodes().containsKey(node);
         });
@@ -274,7 +274,7 @@ final class DiskOffers {
         return refusal;
       }
     }
-    List<String> places = sightings.duplicates(disk, now);
+    List<String> places = inventory.duplicates(disk, now);
     // The paths of a multipath map are better explained by the map that holds them.
     if (!places.isEmpty() && now.obstacle().filter(one -> !one.kind().isContent()).isEmpty()) {
       return Optional.of(
@@ -313,7 +313,7 @@ final class DiskOffers {
     }
     String name = Owned.name(planned);
     String siblings = name.substring(0, name.lastIndexOf('-') + 1);
-    List<StoreId> present = sightings.all().flatMap(one -> one.disk().store().stream()).toList();
+    List<StoreId> present = inventory.all().flatMap(one -> one.disk().store().stream()).toList();
     return survey.registered().orElse(List.of()).stream()
         .filter(
             info -> info.diskName().startsWith(siblings) && info.copysets() > 0 && !info.draining())

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** Writes to KurveDisks: their status, and the end of a confirmation to wipe. */
 final class DiskStatuses {
   private final Reconciliation reconciliation;
-  private final Sightings sightings;
+  private final DiskInventory inventory;
   private final DiskVolumes volumes;
 
   DiskStatuses(DiskSurvey survey) {
     this.reconciliation = survey.reconciliation();
-    this.sightings = survey.sightings();
+    this.inventory = survey.inventory();
     this.volumes = survey.volumes();
   }
 
@@ -32,7 +32,7 @@ final class DiskStatuses {
   }
 
   KurveDisk.Facts facts(KurveDisk disk, @Nullable String sharedWith) {
-    return sightings.of(disk).stream()
+    return inventory.of(disk).stream()
         .findFirst()
         .map(now ->
             new KurveDisk.Facts(

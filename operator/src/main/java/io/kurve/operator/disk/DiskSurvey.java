@@ -35,7 +35,7 @@ record DiskSurvey(
     Map<String, DiskAgent> agents,
     Map<String, Node> nodes,
     Map<String, List<FoundDisk>> found,
-    Sightings sightings,
+    DiskInventory inventory,
     DiskVolumes volumes,
     PoolSetup pools,
     Optional<List<DiskInfo>> registered,
@@ -62,7 +62,7 @@ record DiskSurvey(
   }
 
   FolderStorage folder() {
-    return new FolderStorage(reconciliation.spec(), reconciliation.id(), sightings.objects());
+    return new FolderStorage(reconciliation.spec(), reconciliation.id(), inventory.objects());
   }
 
   /**
@@ -118,7 +118,7 @@ record DiskSurvey(
     }
     Node node = nodes.get(disk.getSpec().node());
     // Another machine may take the name of a deleted Node.
-    return !sightings.answered(disk)
+    return !inventory.answered(disk)
         && (node == null
             ? reconciliation.node(disk.getSpec().node()).isEmpty()
             : !Nodes.isReady(node));

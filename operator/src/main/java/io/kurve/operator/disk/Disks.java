@@ -57,7 +57,7 @@ public final class Disks {
 
   private final Map<String, Pod> agentPods;
   private final List<KurveDisk> objects;
-  private final Sightings sightings;
+  private final DiskInventory inventory;
   private final DiskVolumes volumes;
   private final DiskSurvey survey;
   private final DiskOffers offers;
@@ -77,7 +77,7 @@ public final class Disks {
     this.agentPods = reconciliation.agentPods();
     this.objects = new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
     this.volumes = new DiskVolumes(reconciliation);
-    this.sightings = new Sightings(found, objects);
+    this.inventory = new DiskInventory(found, objects);
     Map<String, Node> nodes = new TreeMap<>();
     reconciliation.storageNodes().forEach(node -> nodes.put(Owned.name(node), node));
     this.survey =
@@ -86,7 +86,7 @@ public final class Disks {
             agents,
             nodes,
             found,
-            sightings,
+            inventory,
             volumes,
             pools,
             registered,
@@ -150,7 +150,7 @@ public final class Disks {
     List<String> unmatched =
         Selection.unmatched(
             reconciliation.spec(),
-            sightings
+            inventory
                 .all()
                 .filter(one -> DiskSites.claimAt(one.site()).isEmpty())
                 .map(one -> survey.onNode(one.site(), one.disk()))
@@ -166,7 +166,7 @@ public final class Disks {
   }
 
   private void ensureObject(String site, FoundDisk disk) {
-    if (sightings.hasObject(site, disk)) {
+    if (inventory.hasObject(site, disk)) {
       return;
     }
     String node = nodeOf(site);
@@ -205,9 +205,9 @@ public final class Disks {
 
   /** Whether a KurveDisk that no cluster has claimed stands for nothing any more. */
   private boolean isGone(KurveDisk disk) {
-    if (sightings.answered(disk)) {
+    if (inventory.answered(disk)) {
       // A claim's agent may have moved to another failure domain.
-      return sightings.of(disk).isEmpty()
+      return inventory.of(disk).isEmpty()
           || !nodeOf(DiskSites.site(disk)).equals(disk.getSpec().node());
     }
     return DiskOwnership.isOfOwnVolume(reconciliation, disk)

@@ -45,7 +45,7 @@ final class NodeDepartures {
   /** Returns the KurveDisks that have been deleted. */
   List<KurveDisk> follow(AbsenceTimers timers) {
     List<KurveDisk> disks =
-        survey.sightings().objects().stream()
+        survey.inventory().objects().stream()
             .filter(disk ->
                 DiskOwnership.claim(disk).isEmpty()
                     || DiskOwnership.ownClaim(reconciliation, disk).isPresent())
@@ -92,7 +92,7 @@ final class NodeDepartures {
   private boolean showsStore(KurveDisk disk) {
     return DiskOwnership.claim(disk)
         .filter(claim ->
-            survey.sightings().of(disk).stream()
+            survey.inventory().of(disk).stream()
                 .flatMap(found -> found.store().stream())
                 .anyMatch(claim::covers))
         .isPresent();
@@ -121,7 +121,7 @@ final class NodeDepartures {
     // On the same machine, a missing store may be a loose cable or a folder that is not mounted.
     String recorded = disk.getMetadata().getAnnotations().getOrDefault(MACHINE, machine.get());
     return !recorded.equals(machine.get())
-        && survey.sightings().answered(disk)
+        && survey.inventory().answered(disk)
         && !showsStore(disk);
   }
 
@@ -163,7 +163,7 @@ final class NodeDepartures {
   private boolean releaseClaim(String name) {
     String pool = survey.volumes().poolOf(name);
     Set<String> taken =
-        survey.sightings().objects().stream()
+        survey.inventory().objects().stream()
             .filter(disk ->
                 DiskOwnership.ownClaim(reconciliation, disk)
                     .filter(claim -> claim.poolName().equals(pool))

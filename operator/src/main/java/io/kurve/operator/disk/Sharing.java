@@ -3,7 +3,7 @@ package io.kurve.operator.disk;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.DiskAgent;
-import io.kurve.operator.disk.Sightings.Sighting;
+import io.kurve.operator.disk.DiskInventory.ObservedDevice;
 import io.kurve.operator.engine.Answer;
 import java.util.List;
 import java.util.Map;
@@ -48,15 +48,16 @@ final class Sharing {
     this.agents = agents;
   }
 
-  Verdict test(Sighting own, List<Sighting> others) {
+  Verdict test(ObservedDevice own, List<ObservedDevice> others) {
     if (others.isEmpty()) {
       return new Verdict.Alone();
     }
     boolean hasData = own.disk().obstacle().isPresent();
     if (hasData) {
-      List<Sighting> inUse = others.stream().filter(Sighting::isInUse).toList();
+      List<ObservedDevice> inUse = others.stream().filter(ObservedDevice::isInUse).toList();
       // Those in use come first, so any other match means that none of them matches.
-      List<Sighting> ordered = Stream.concat(inUse.stream(), others.stream()).distinct().toList();
+      List<ObservedDevice> ordered =
+          Stream.concat(inUse.stream(), others.stream()).distinct().toList();
       Verdict unmarked = compare(own, fingerprint(own), ordered, Verdict.SameData::new);
       if (!(unmarked instanceof Verdict.SameData(String place))
           || inUse.stream().anyMatch(other -> other.place().equals(place))) {
@@ -72,11 +73,11 @@ final class Sharing {
   }
 
   private Verdict compare(
-      Sighting own,
+      ObservedDevice own,
       CompletionStage<String> first,
-      List<Sighting> others,
+      List<ObservedDevice> others,
       Function<String, Verdict> same) {
-    Sighting asked = own;
+    ObservedDevice asked = own;
     try {
       String expected = Stages.await(first);
       List<CompletionStage<String>> answers = others.stream().map(this::fingerprint).toList();
@@ -96,15 +97,15 @@ final class Sharing {
     }
   }
 
-  private static Verdict undecided(Sighting asked, KurveException failure) {
+  private static Verdict undecided(ObservedDevice asked, KurveException failure) {
     return new Verdict.Undecided(asked.place() + " could not be tested: " + failure.oneLine());
   }
 
-  private CompletionStage<String> fingerprint(Sighting sighting) {
-    return agent(sighting).fingerprint(sighting.disk().names().path());
+  private CompletionStage<String> fingerprint(ObservedDevice device) {
+    return agent(device).fingerprint(device.disk().names().path());
   }
 
-  private DiskAgent agent(Sighting sighting) {
-    return Objects.requireNonNull(agents.get(sighting.site()), sighting.site());
+  private DiskAgent agent(ObservedDevice device) {
+    return Objects.requireNonNull(agents.get(device.site()), device.site());
   }
 }

@@ -44,7 +44,7 @@ final class StorageNodes {
     Reconciliation reconciliation = survey.reconciliation();
     if (storing == null) {
       storing =
-          survey.sightings().objects().stream()
+          survey.inventory().objects().stream()
               .filter(this::stores)
               .map(disk -> disk.getSpec().node())
               .collect(Collectors.toCollection(HashSet::new));

@@ -10,8 +10,8 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.operator.cluster.FakeEngine;
+import io.kurve.operator.disk.DiskInventory.ObservedDevice;
 import io.kurve.operator.disk.Sharing.Verdict;
-import io.kurve.operator.disk.Sightings.Sighting;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +40,8 @@ class SharingTest {
       engine.disks.put(node, List.of(disk));
       agents.put(node, engine.agent(new HostAndPort(node, 1)));
     }
-    return new Sharing(agents).test(new Sighting("a", disk), List.of(new Sighting("b", other)));
+    return new Sharing(agents)
+        .test(new ObservedDevice("a", disk), List.of(new ObservedDevice("b", other)));
   }
 
   @Test

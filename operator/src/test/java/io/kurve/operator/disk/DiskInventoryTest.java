@@ -10,14 +10,14 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.cluster.FakeEngine;
-import io.kurve.operator.disk.Sightings.Sighting;
+import io.kurve.operator.disk.DiskInventory.ObservedDevice;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class SightingsTest {
+class DiskInventoryTest {
 
   private static final StoreId STORE = new StoreId(new UUID(1, 1));
   private static final FoundDisk EMPTY = FakeEngine.disk("S", Optional.empty(), Optional.empty());
@@ -64,10 +64,10 @@ class SightingsTest {
             Optional.empty(),
             Optional.of(STORE));
     KurveDisk old = active("a", "S", "nvme-S");
-    Sightings sightings = new Sightings(Map.of("a", List.of(first)), List.of(old));
+    DiskInventory inventory = new DiskInventory(Map.of("a", List.of(first)), List.of(old));
 
-    assertThat(sightings.of(old)).containsExactly(first);
-    assertThat(sightings.hasObject("a", first)).isTrue();
+    assertThat(inventory.of(old)).containsExactly(first);
+    assertThat(inventory.hasObject("a", first)).isTrue();
     assertThat(DiskLinks.best(first.names())).isEqualTo("nvme-eui.1");
   }
 
@@ -77,13 +77,13 @@ class SightingsTest {
     List<KurveDisk> objects = List.of(disk, active("b", "S", "ata-S"));
 
     assertThat(
-            new Sightings(Map.of("a", List.of(USED), "b", List.of(USED)), objects)
+            new DiskInventory(Map.of("a", List.of(USED), "b", List.of(USED)), objects)
                 .duplicates(disk, USED))
         .containsExactly("b:/dev/S");
-    assertThat(new Sightings(Map.of("a", List.of(USED)), objects).duplicates(disk, USED))
+    assertThat(new DiskInventory(Map.of("a", List.of(USED)), objects).duplicates(disk, USED))
         .containsExactly("KurveDisk b-S");
     assertThat(
-            new Sightings(Map.of("a", List.of(EMPTY), "b", List.of(USED)), objects)
+            new DiskInventory(Map.of("a", List.of(EMPTY), "b", List.of(USED)), objects)
                 .duplicates(disk, EMPTY))
         .isEmpty();
   }
@@ -92,9 +92,11 @@ class SightingsTest {
   void aNamesakeOnANodeThatIsDownCountsUnlessItHoldsAStore() {
     Map<String, List<FoundDisk>> found = Map.of("a", List.of(EMPTY));
 
-    assertThat(new Sightings(found, List.of(object("b", "S"))).silentNamesake(EMPTY, "id"))
+    assertThat(new DiskInventory(found, List.of(object("b", "S"))).silentNamesake(EMPTY, "id"))
         .isPresent();
-    assertThat(new Sightings(found, List.of(active("b", "S", "ata-S"))).silentNamesake(EMPTY, "id"))
+    assertThat(
+            new DiskInventory(found, List.of(active("b", "S", "ata-S")))
+                .silentNamesake(EMPTY, "id"))
         .isEmpty();
   }
 
@@ -112,8 +114,9 @@ class SightingsTest {
             USED);
 
     assertThat(
-            new Sightings(Map.of("a", List.of(own), "b", others), List.of()).lookalikes("a", own))
-        .map(Sighting::place)
+            new DiskInventory(Map.of("a", List.of(own), "b", others), List.of())
+                .lookalikes("a", own))
+        .map(ObservedDevice::place)
         .containsExactly("b:/dev/S", "b:/dev/sameWwn", "b:/dev/noWwn");
   }
 }

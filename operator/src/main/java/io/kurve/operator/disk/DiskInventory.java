@@ -16,15 +16,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Which device each KurveDisk stands for, and which devices may be the same disk. Pure.
+ * The devices that the disk agents report, and the KurveDisks. The inventory tells which device
+ * each KurveDisk stands for, and which devices may be the same disk. It does no I/O.
  *
- * @param found by site, of the agents that have answered
+ * @param found the devices by site, from the agents that have answered
  * @param objects the KurveDisks of all clusters
  */
-public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> objects) {
+public record DiskInventory(Map<String, List<FoundDisk>> found, List<KurveDisk> objects) {
 
   /** A device, and the site of the agent that sees it. */
-  record Sighting(String site, FoundDisk disk) {
+  record ObservedDevice(String site, FoundDisk disk) {
     String place() {
       return site + ":" + disk.names().path();
     }
@@ -69,7 +70,7 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
    * its store.
    */
   List<String> duplicates(KurveDisk disk, FoundDisk now) {
-    Sighting own = new Sighting(DiskSites.site(disk), now);
+    ObservedDevice own = new ObservedDevice(DiskSites.site(disk), now);
     Stream<String> seen =
         all()
             .filter(other -> !other.equals(own))
@@ -79,7 +80,7 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
             .filter(other ->
                 (other.site().equals(own.site()) && isNamesake(now, other.disk()))
                     || (now.store().isPresent() && now.store().equals(other.disk().store())))
-            .map(Sighting::place);
+            .map(ObservedDevice::place);
     Stream<String> recorded =
         objects.stream()
             .filter(other ->
@@ -105,7 +106,7 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
   }
 
   /** The devices of other nodes that only a test can tell from this one, which holds no store. */
-  List<Sighting> lookalikes(String site, FoundDisk now) {
+  List<ObservedDevice> lookalikes(String site, FoundDisk now) {
     return all()
         .filter(other -> !other.site().equals(site) && other.disk().store().isEmpty())
         .filter(other -> !DiskFiles.isFile(other.disk()))
@@ -139,9 +140,10 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
     return disk.store().filter(claim::covers).isPresent();
   }
 
-  Stream<Sighting> all() {
+  Stream<ObservedDevice> all() {
     return found.entrySet().stream()
-        .flatMap(site -> site.getValue().stream().map(disk -> new Sighting(site.getKey(), disk)));
+        .flatMap(
+            site -> site.getValue().stream().map(disk -> new ObservedDevice(site.getKey(), disk)));
   }
 
   private Stream<KurveDisk> at(String site) {
