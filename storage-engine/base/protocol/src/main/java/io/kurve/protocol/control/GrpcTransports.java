@@ -9,7 +9,7 @@ import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.ProtocolNegotiationEvent;
-import io.kurve.protocol.data.Strangers;
+import io.kurve.protocol.data.UnprovenConnections;
 import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.tls.ServerTransport;
 import io.kurve.protocol.tls.TlsCredentials;
@@ -48,12 +48,12 @@ final class GrpcTransports {
   }
 
   static void accept(NettyServerBuilder builder, Optional<TlsCredentials> credentials) {
-    Strangers strangers = new Strangers(MAX_UNPROVEN_CONNECTIONS);
+    UnprovenConnections unproven = new UnprovenConnections(MAX_UNPROVEN_CONNECTIONS);
     var _ =
         builder.protocolNegotiator(
             new Negotiator(
                 InternalProtocolNegotiators.serverPlaintext(),
-                http2 -> new Accepting(credentials, strangers, http2)));
+                http2 -> new Accepting(credentials, unproven, http2)));
   }
 
   static void dial(NettyChannelBuilder builder, ClientTransport transport) {
@@ -102,20 +102,21 @@ final class GrpcTransports {
   /** Holds back gRPC's negotiation until the transport is known. */
   private static final class Accepting extends ChannelInboundHandlerAdapter {
     private final Optional<TlsCredentials> credentials;
-    private final Strangers strangers;
+    private final UnprovenConnections unproven;
     private final ChannelHandler http2;
 
-    Accepting(Optional<TlsCredentials> credentials, Strangers strangers, ChannelHandler http2) {
+    Accepting(
+        Optional<TlsCredentials> credentials, UnprovenConnections unproven, ChannelHandler http2) {
       this.credentials = credentials;
-      this.strangers = strangers;
+      this.unproven = unproven;
       this.http2 = http2;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       Channel channel = context.channel();
-      strangers.enters(channel);
-      channel.closeFuture().addListener(_ -> strangers.leaves(channel));
+      unproven.add(channel);
+      channel.closeFuture().addListener(_ -> unproven.remove(channel));
       credentials.ifPresent(tls -> context.pipeline().addFirst(ServerTransport.detector(tls)));
     }
 
@@ -138,7 +139,7 @@ final class GrpcTransports {
               InternalProtocolNegotiationEvent.getDefault(),
               Attributes.newBuilder()
                   .set(TRANSPORT, transport)
-                  .set(ON_PROOF, () -> strangers.leaves(channel))
+                  .set(ON_PROOF, () -> unproven.remove(channel))
                   .build()));
     }
   }

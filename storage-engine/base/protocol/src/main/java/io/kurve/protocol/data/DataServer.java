@@ -42,7 +42,7 @@ public final class DataServer implements AutoCloseable {
   private final Serving serving;
   private final WireMetrics metrics;
   private final EventLoops loops;
-  private final Strangers strangers = new Strangers();
+  private final UnprovenConnections unproven = new UnprovenConnections();
 
   /** The number of open connections that have authenticated. */
   private final AtomicInteger open = new AtomicInteger();
@@ -130,11 +130,11 @@ public final class DataServer implements AutoCloseable {
   private void accept(Channel channel) {
     metrics.opened(SIDE);
     channels.add(channel);
-    strangers.enters(channel);
+    unproven.add(channel);
     channel
         .closeFuture()
         .addListener(closed -> {
-          strangers.leaves(channel);
+          unproven.remove(channel);
           metrics.closed(SIDE);
         });
     FrameConnection connection = FrameConnection.install(channel);
@@ -150,7 +150,7 @@ public final class DataServer implements AutoCloseable {
                 metrics,
                 peer -> {
                   refuseIfOver(peer);
-                  strangers.leaves(channel);
+                  unproven.remove(channel);
                   takePlace(channel);
                   return serving.serve(connection, channel, peer);
                 }));

@@ -3,7 +3,7 @@ package io.kurve.protocol.observability;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.data.ListeningSocket;
-import io.kurve.protocol.data.Strangers;
+import io.kurve.protocol.data.UnprovenConnections;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
@@ -56,7 +56,7 @@ public final class ObservabilityServer implements AutoCloseable {
       new MultiThreadIoEventLoopGroup(
           1, new DefaultThreadFactory("observability", false), NioIoHandler.newFactory());
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-  private final Strangers connections = new Strangers(MAX_CONNECTIONS);
+  private final UnprovenConnections connections = new UnprovenConnections(MAX_CONNECTIONS);
   private final Scrapes scrapes;
   private final Probes probes;
   private final HostAndPort address;
@@ -88,8 +88,8 @@ public final class ObservabilityServer implements AutoCloseable {
   }
 
   private void accept(Channel channel) {
-    connections.enters(channel);
-    channel.closeFuture().addListener(_ -> connections.leaves(channel));
+    connections.add(channel);
+    channel.closeFuture().addListener(_ -> connections.remove(channel));
     HttpConnection.install(channel, this::get);
   }
 

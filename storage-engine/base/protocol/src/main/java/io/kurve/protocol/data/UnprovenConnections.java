@@ -6,26 +6,26 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Connections that have not proven yet who they are. There is room for so many, and whoever comes
- * then takes the place of the oldest: silent ones can't keep those out that have the key.
+ * Limits the connections whose peers have not yet proven their identity. At the limit, a new
+ * connection closes the oldest one, so idle connections cannot lock out peers that have the key.
  */
-public final class Strangers {
-  private static final int MOST = 128;
+public final class UnprovenConnections {
+  private static final int DEFAULT_LIMIT = 128;
 
   private final int limit;
 
-  /** In the order in which they came; guarded by this. */
+  /** Oldest first; guarded by this. */
   private final Set<Channel> waiting = new LinkedHashSet<>();
 
-  Strangers() {
-    this(MOST);
+  UnprovenConnections() {
+    this(DEFAULT_LIMIT);
   }
 
-  public Strangers(int limit) {
+  public UnprovenConnections(int limit) {
     this.limit = limit;
   }
 
-  public void enters(Channel channel) {
+  public void add(Channel channel) {
     Channel displaced = null;
     synchronized (this) {
       waiting.add(channel);
@@ -40,8 +40,8 @@ public final class Strangers {
     }
   }
 
-  /** It has proven who it is, or is closed. */
-  public synchronized void leaves(Channel channel) {
+  /** Call this when the peer has proven its identity, or the connection is closed. */
+  public synchronized void remove(Channel channel) {
     waiting.remove(channel);
   }
 }
