@@ -55,7 +55,7 @@ final class AttachmentBugs {
               "FENCE_IGNORES_LOCAL_READS",
               "mds",
               "volume/Attachments",
-              "leases.toldLocalDisks(holding.id());",
+              "leases.toldLocalDisks(entry.id());",
               "",
               "HostDisksTest",
               "d29ATakeoverWaitsForAHolderThatMayReadLocally",

@@ -118,7 +118,7 @@ final class ControlPlaneBugs {
               "A_PAUSED_HOLDER_IS_NOT_AWAITED",
               "mds",
               "volume/AttachmentTakeover",
-              "!leases.hasHolderRenewedAfter(holding.id(), arrivalNanos)",
+              "!leases.hasHolderRenewedAfter(entry.id(), arrivalNanos)",
               "false",
               "MigratableVolumesTest",
               "rule65AnElectionDoesNotMakeAPausedHolderLookAlive",

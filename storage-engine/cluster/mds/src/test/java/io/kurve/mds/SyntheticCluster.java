@@ -51,8 +51,8 @@ import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetCounts;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.DurableRecord;
+import io.kurve.mds.volume.AttachmentEntry;
 import io.kurve.mds.volume.AttachmentsRecord;
-import io.kurve.mds.volume.Holding;
 import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.failure.HaltingFaultHandler;
@@ -223,10 +223,10 @@ final class SyntheticCluster {
             "create-" + number,
             VolumeFixture.request("volume-" + number, Math.max(1, segments) * GIB),
             BIRTH));
-    Holding holding =
-        new Holding(
+    AttachmentEntry entry =
+        new AttachmentEntry(
             attachment(number), "host", "open-" + number, AccessMode.EXCLUSIVE, BIRTH, false);
-    put(new AttachmentsRecord(volume(number), List.of(holding)));
+    put(new AttachmentsRecord(volume(number), List.of(entry)));
     for (int index = 0; index < segments; index++) {
       put(segment(number, index));
     }

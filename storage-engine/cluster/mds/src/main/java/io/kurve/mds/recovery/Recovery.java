@@ -567,7 +567,7 @@ public final class Recovery {
         volumes.stream()
             .filter(volume -> {
               Versioned<AttachmentsRecord> known = attachmentTable.attachments(volume);
-              return !known.record().holdings().isEmpty()
+              return !known.record().entries().isEmpty()
                   || (known.revision() == 0 && admitted.contains(volume));
             })
             .map(volume -> new Change.Put(new AttachmentsRecord(volume, List.of())));

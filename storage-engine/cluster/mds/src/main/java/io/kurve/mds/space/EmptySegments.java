@@ -164,7 +164,7 @@ public final class EmptySegments {
             .volume(id)
             .filter(volume -> volume.state() == Volume.State.ACTIVE && !volume.isInternal())
             .isPresent()
-        && attachmentTable.attachments(id).record().holdings().isEmpty()
+        && attachmentTable.attachments(id).record().entries().isEmpty()
         && !snapshotTable.hasSnapshots(id)
         && snapshotTable.asClone(id).isEmpty()
         // A segment that such a volume returned would count as lost.

@@ -93,7 +93,7 @@ public final class WaitingWrites {
         .table(AttachmentTable.class)
         .attachments(volume.id())
         .record()
-        .holdings()
+        .entries()
         .isEmpty();
   }
 }

@@ -173,12 +173,12 @@ public final class AttachmentLeases {
     Map<String, List<String>> volumes = new TreeMap<>();
     for (Versioned<VolumeRecord> stored : volumeTable.volumes().values()) {
       VolumeRecord volume = stored.record();
-      for (Holding holding : attachmentTable.attachments(volume.id()).record().holdings()) {
+      for (AttachmentEntry entry : attachmentTable.attachments(volume.id()).record().entries()) {
         if (!volume.isInternal()
-            && describe(volume, holding).state() == Attachment.State.LEASE_EXPIRED) {
+            && describe(volume, entry).state() == Attachment.State.LEASE_EXPIRED) {
           silences.merge(
-              holding.host(), silence(holding.id()), BinaryOperator.minBy(Duration::compareTo));
-          volumes.computeIfAbsent(holding.host(), _ -> new ArrayList<>()).add(volume.name());
+              entry.host(), silence(entry.id()), BinaryOperator.minBy(Duration::compareTo));
+          volumes.computeIfAbsent(entry.host(), _ -> new ArrayList<>()).add(volume.name());
         }
       }
     }
@@ -191,12 +191,12 @@ public final class AttachmentLeases {
         .toList();
   }
 
-  Attachment describe(VolumeRecord volume, Holding holding) {
+  Attachment describe(VolumeRecord volume, AttachmentEntry entry) {
     Attachment.State state =
-        holding.fencing()
+        entry.fencing()
             ? Attachment.State.FENCING
-            : expired(holding.id()) ? Attachment.State.LEASE_EXPIRED : Attachment.State.OPEN;
+            : expired(entry.id()) ? Attachment.State.LEASE_EXPIRED : Attachment.State.OPEN;
     return new Attachment(
-        holding.id(), volume.id(), volume.name(), holding.host(), holding.since(), state);
+        entry.id(), volume.id(), volume.name(), entry.host(), entry.since(), state);
   }
 }

@@ -35,21 +35,21 @@ public final class AttachmentTable implements Table {
   }
 
   private void removeAttachments(AttachmentsRecord record) {
-    forgetHoldings(record.volume());
+    forgetEntries(record.volume());
     attachments.remove(record.volume());
   }
 
-  private void forgetHoldings(VolumeId volume) {
-    attachments(volume).record().holdings().forEach(held -> volumeOfAttachment.remove(held.id()));
+  private void forgetEntries(VolumeId volume) {
+    attachments(volume).record().entries().forEach(held -> volumeOfAttachment.remove(held.id()));
   }
 
   private void putAttachments(AttachmentsRecord r, long atRevision) {
     Versioned<AttachmentsRecord> before = attachments.get(r.volume());
     boolean sameAdmitted = before != null && before.record().admitted().equals(r.admitted());
     long admissionRevision = sameAdmitted && before != null ? before.revision() : atRevision;
-    forgetHoldings(r.volume());
+    forgetEntries(r.volume());
     attachments.put(r.volume(), new Versioned<>(r, admissionRevision));
-    r.holdings().forEach(holding -> volumeOfAttachment.put(holding.id(), r.volume()));
+    r.entries().forEach(entry -> volumeOfAttachment.put(entry.id(), r.volume()));
   }
 
   /** With the revision at which the admitted attachments last changed. */

@@ -188,11 +188,10 @@ public final class AttachmentTakeover {
           "upgrade that client to Kurve 0.6.0 or later");
     }
     AttachmentsRecord record = attachmentTable.attachments(volume.id()).record();
-    Optional<Holding> own =
-        record.holdings().stream()
-            .filter(holding ->
-                holding.requestId().equals(asked.requestId())
-                    && holding.host().equals(asked.host()))
+    Optional<AttachmentEntry> own =
+        record.entries().stream()
+            .filter(entry ->
+                entry.requestId().equals(asked.requestId()) && entry.host().equals(asked.host()))
             .findFirst();
     if (own.isPresent()) {
       if (own.get().fencing()) {
@@ -201,24 +200,24 @@ public final class AttachmentTakeover {
       return Decision.reply(Optional.of(opened(volume, own.get().id(), key)));
     }
     refuseUnpublished(volume, asked.host());
-    List<Holding> displaced = displaced(volume, record.holdings(), asked);
+    List<AttachmentEntry> displaced = displaced(volume, record.entries(), asked);
     if (volume.isMigratable()
-        && record.holdings().stream()
-            .filter(holding -> !holding.fencing() && !displaced.contains(holding))
-            .anyMatch(holding -> !leases.hasHolderRenewedAfter(holding.id(), arrivalNanos))) {
+        && record.entries().stream()
+            .filter(entry -> !entry.fencing() && !displaced.contains(entry))
+            .anyMatch(entry -> !leases.hasHolderRenewedAfter(entry.id(), arrivalNanos))) {
       return Decision.reply(Optional.empty());
     }
-    List<Holding> holdings = new ArrayList<>();
-    for (Holding holding : record.holdings()) {
-      holdings.add(displaced.contains(holding) ? holding.nowFencing() : holding);
+    List<AttachmentEntry> entries = new ArrayList<>();
+    for (AttachmentEntry entry : record.entries()) {
+      entries.add(displaced.contains(entry) ? entry.nowFencing() : entry);
     }
     Ids.Taken id = context.ids().takeAttachment(asked.restricted());
     AttachmentId attachment = new AttachmentId(id.first());
-    holdings.add(
-        new Holding(
+    entries.add(
+        new AttachmentEntry(
             attachment, asked.host(), asked.requestId(), asked.mode(), context.now(), false));
     List<Change> changes = new ArrayList<>(id.changes());
-    changes.add(new Change.Put(new AttachmentsRecord(volume.id(), holdings)));
+    changes.add(new Change.Put(new AttachmentsRecord(volume.id(), entries)));
     snapshotTable
         .asClone(volume.id())
         .filter(clone -> clone.unchanged() && mayWrite(volume, asked.host()))
@@ -226,7 +225,7 @@ public final class AttachmentTakeover {
     return new Decision<>(
         changes,
         () -> {
-          displaced.forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
+          displaced.forEach(entry -> logTakeOver(volume, entry, attachment, asked.host()));
           leases.created(attachment);
           return Optional.of(opened(volume, attachment, key));
         });
@@ -237,18 +236,19 @@ public final class AttachmentTakeover {
    *
    * @throws KurveException ATTACHED_ELSEWHERE if the request may not take them over
    */
-  private List<Holding> displaced(VolumeRecord volume, List<Holding> holdings, OpenRequest asked) {
-    List<Holding> displaced = new ArrayList<>();
-    List<Holding> staying = new ArrayList<>();
-    for (Holding holding : holdings) {
+  private List<AttachmentEntry> displaced(
+      VolumeRecord volume, List<AttachmentEntry> entries, OpenRequest asked) {
+    List<AttachmentEntry> displaced = new ArrayList<>();
+    List<AttachmentEntry> staying = new ArrayList<>();
+    for (AttachmentEntry entry : entries) {
       boolean inTheWay =
-          isInTheWay(holding, asked.mode())
-              || (volume.isMigratable() && !holding.fencing() && leases.expired(holding.id()));
-      boolean mayTake = mayTake(holding, asked.takeOver());
+          isInTheWay(entry, asked.mode())
+              || (volume.isMigratable() && !entry.fencing() && leases.expired(entry.id()));
+      boolean mayTake = mayTake(entry, asked.takeOver());
       if (inTheWay && !mayTake) {
-        throw elsewhere(volume, holding, asked.host());
+        throw elsewhere(volume, entry, asked.host());
       }
-      (inTheWay || (volume.isMigratable() && mayTake) ? displaced : staying).add(holding);
+      (inTheWay || (volume.isMigratable() && mayTake) ? displaced : staying).add(entry);
     }
     if (volume.isMigratable() && otherHosts(staying, asked).size() >= Volume.MAX_MIGRATION_HOSTS) {
       throw VolumeRules.thirdHost(volume, otherHosts(staying, asked));
@@ -256,10 +256,10 @@ public final class AttachmentTakeover {
     return displaced;
   }
 
-  private static List<String> otherHosts(List<Holding> holdings, OpenRequest asked) {
-    return holdings.stream()
-        .filter(holding -> !holding.fencing() && !holding.host().equals(asked.host()))
-        .map(Holding::host)
+  private static List<String> otherHosts(List<AttachmentEntry> entries, OpenRequest asked) {
+    return entries.stream()
+        .filter(entry -> !entry.fencing() && !entry.host().equals(asked.host()))
+        .map(AttachmentEntry::host)
         .distinct()
         .toList();
   }
@@ -289,22 +289,22 @@ public final class AttachmentTakeover {
         .isEmpty();
   }
 
-  private static boolean isInTheWay(Holding holding, AccessMode mode) {
-    return mode == AccessMode.EXCLUSIVE || holding.mode() == AccessMode.EXCLUSIVE;
+  private static boolean isInTheWay(AttachmentEntry entry, AccessMode mode) {
+    return mode == AccessMode.EXCLUSIVE || entry.mode() == AccessMode.EXCLUSIVE;
   }
 
-  private boolean mayTake(Holding holding, TakeOver takeOver) {
-    return takeOver.named().contains(holding.id())
-        || (takeOver.silent() && (holding.fencing() || leases.expired(holding.id())));
+  private boolean mayTake(AttachmentEntry entry, TakeOver takeOver) {
+    return takeOver.named().contains(entry.id())
+        || (takeOver.silent() && (entry.fencing() || leases.expired(entry.id())));
   }
 
-  private KurveException elsewhere(VolumeRecord volume, Holding holding, String asking) {
+  private KurveException elsewhere(VolumeRecord volume, AttachmentEntry entry, String asking) {
     return new KurveException(
         ErrorCode.ATTACHED_ELSEWHERE,
         "volume "
             + volume.name()
             + " is attached: "
-            + Volumes.holder(leases.describe(volume, holding)),
+            + Volumes.holder(leases.describe(volume, entry)),
         "detach it there; if that host is dead or cut off, attach again when its lease has expired"
             + " ("
             + context.timings().attachmentLease().toSeconds()
@@ -316,7 +316,7 @@ public final class AttachmentTakeover {
   }
 
   private void logTakeOver(
-      VolumeRecord volume, Holding from, AttachmentId attachment, String host) {
+      VolumeRecord volume, AttachmentEntry from, AttachmentId attachment, String host) {
     LOG.warn(
         "volume {}: host {} takes it over as {}: {}",
         volume.name(),
@@ -348,20 +348,19 @@ public final class AttachmentTakeover {
 
   /** Who is being fenced and could still do harm. */
   private List<AttachmentId> inTheWay(Opened opened) {
-    Optional<Holding> own = holding(opened);
+    Optional<AttachmentEntry> own = entry(opened);
     return own.isEmpty()
         ? List.of()
-        : holdings(opened.volume().id()).stream()
-            .filter(holding -> holding.fencing() && !holding.id().equals(opened.attachment()))
-            .filter(
-                holding -> opened.volume().isMigratable() || isInTheWay(holding, own.get().mode()))
-            .map(Holding::id)
+        : entries(opened.volume().id()).stream()
+            .filter(entry -> entry.fencing() && !entry.id().equals(opened.attachment()))
+            .filter(entry -> opened.volume().isMigratable() || isInTheWay(entry, own.get().mode()))
+            .map(AttachmentEntry::id)
             .toList();
   }
 
   /** It may have been taken over itself while it waited. */
   private Opened checked(Opened opened) {
-    if (holding(opened).filter(holding -> !holding.fencing()).isEmpty()) {
+    if (entry(opened).filter(entry -> !entry.fencing()).isEmpty()) {
       throw Attachments.fenced(opened.attachment());
     }
     List<AttachmentId> left = inTheWay(opened);
@@ -372,14 +371,14 @@ public final class AttachmentTakeover {
     return opened;
   }
 
-  private Optional<Holding> holding(Opened opened) {
-    return holdings(opened.volume().id()).stream()
-        .filter(holding -> holding.id().equals(opened.attachment()))
+  private Optional<AttachmentEntry> entry(Opened opened) {
+    return entries(opened.volume().id()).stream()
+        .filter(entry -> entry.id().equals(opened.attachment()))
         .findFirst();
   }
 
-  private List<Holding> holdings(VolumeId volume) {
-    return attachmentTable.attachments(volume).record().holdings();
+  private List<AttachmentEntry> entries(VolumeId volume) {
+    return attachmentTable.attachments(volume).record().entries();
   }
 
   private KurveException late(Opened opened, List<AttachmentId> before) {

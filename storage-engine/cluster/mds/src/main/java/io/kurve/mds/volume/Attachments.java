@@ -136,16 +136,16 @@ public final class Attachments implements MetadataService {
           Set<ChunkserverId> localDisks = Set.of();
           for (AttachmentId id : renewal.attachments()) {
             behind.check(id);
-            Optional<Holding> holding = holding(id);
-            if (holding.isEmpty() || holding.get().fencing()) {
+            Optional<AttachmentEntry> entry = entry(id);
+            if (entry.isEmpty() || entry.get().fencing()) {
               fenced.add(id);
-            } else if (!holding.get().host().equals(host)) {
+            } else if (!entry.get().host().equals(host)) {
               throw VolumeRules.invalid(
-                  id + " belongs to host " + holding.get().host() + ", not " + host,
+                  id + " belongs to host " + entry.get().host() + ", not " + host,
                   "renew with the host name that opened the attachment");
             } else {
               leases.renewByHolder(id);
-              localDisks = tellLocalDisks(holding.get());
+              localDisks = tellLocalDisks(entry.get());
               leases.report(id, Optional.ofNullable(renewal.loads().get(id)));
               leases.reportEmbedded(id, renewal.embedded());
               attachmentTable
@@ -160,11 +160,11 @@ public final class Attachments implements MetadataService {
         });
   }
 
-  private Set<ChunkserverId> tellLocalDisks(Holding holding) {
+  private Set<ChunkserverId> tellLocalDisks(AttachmentEntry entry) {
     Set<ChunkserverId> disks =
-        leases.allowsLocalReads() ? ground.disksOn().apply(holding.host()) : Set.of();
-    if (!disks.isEmpty() && holding.mode() == AccessMode.EXCLUSIVE) {
-      leases.toldLocalDisks(holding.id());
+        leases.allowsLocalReads() ? ground.disksOn().apply(entry.host()) : Set.of();
+    if (!disks.isEmpty() && entry.mode() == AccessMode.EXCLUSIVE) {
+      leases.toldLocalDisks(entry.id());
     }
     return disks;
   }
@@ -180,14 +180,14 @@ public final class Attachments implements MetadataService {
     return context
         .gate()
         .read(() -> {
-          Optional<Holding> holding = holding(attachment);
-          if (holding.isPresent() && !holding.get().host().equals(host)) {
+          Optional<AttachmentEntry> entry = entry(attachment);
+          if (entry.isPresent() && !entry.get().host().equals(host)) {
             throw new KurveException(
                 ErrorCode.NOT_FOUND,
-                attachment + " belongs to host " + holding.get().host() + ", not " + host,
+                attachment + " belongs to host " + entry.get().host() + ", not " + host,
                 "no action is needed: this host does not hold the attachment");
           }
-          if (holding.isPresent()) {
+          if (entry.isPresent()) {
             leases.atRest(attachment);
           }
           return attachment;
@@ -295,7 +295,7 @@ public final class Attachments implements MetadataService {
                 "segment " + index + " of volume " + volume.name(),
                 (int) Math.min(Geometry.CHUNKS_PER_SEGMENT, chunksLeft),
                 volumeId.value() + index,
-                ground.disksOn().apply(holding(attachment).orElseThrow().host()),
+                ground.disksOn().apply(entry(attachment).orElseThrow().host()),
                 newCopysets);
     SegmentMap map =
         new SegmentMap(volumeId, index, new ChunkId(chunks.first()), allocation.copysets());
@@ -331,7 +331,7 @@ public final class Attachments implements MetadataService {
           return new SegmentMapping(
               Optional.of(map),
               informed(copysets),
-              tellLocalDisks(holding(attachment).orElseThrow()));
+              tellLocalDisks(entry(attachment).orElseThrow()));
         })
         .thenCompose(mapping -> {
           if (mapping.placements().size() == copysets.size()) {
@@ -370,12 +370,12 @@ public final class Attachments implements MetadataService {
     return ground.placement().apply(copyset);
   }
 
-  private Optional<Holding> holding(AttachmentId id) {
+  private Optional<AttachmentEntry> entry(AttachmentId id) {
     return attachmentTable
         .volumeOf(id)
         .flatMap(volume ->
-            attachmentTable.attachments(volume).record().holdings().stream()
-                .filter(holding -> holding.id().equals(id))
+            attachmentTable.attachments(volume).record().entries().stream()
+                .filter(entry -> entry.id().equals(id))
                 .findFirst());
   }
 
@@ -384,7 +384,7 @@ public final class Attachments implements MetadataService {
     behind.check(attachment);
     boolean open =
         attachmentTable.volumeOf(attachment).filter(volume::equals).isPresent()
-            && holding(attachment).filter(holding -> !holding.fencing()).isPresent();
+            && entry(attachment).filter(entry -> !entry.fencing()).isPresent();
     if (!open) {
       throw fenced(attachment);
     }

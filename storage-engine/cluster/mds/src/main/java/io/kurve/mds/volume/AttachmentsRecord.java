@@ -18,30 +18,32 @@ import java.util.stream.Collectors;
  * All attachments of one volume. They share one record so that its modify revision orders the
  * grants made from it.
  */
-public record AttachmentsRecord(VolumeId volume, List<Holding> holdings) implements StoredRecord {
+public record AttachmentsRecord(VolumeId volume, List<AttachmentEntry> entries)
+    implements StoredRecord {
 
   static final RecordKind<AttachmentsRecord> KIND =
       RecordKind.fixedLayout(
           7, 1, AttachmentsRecord.class, AttachmentsRecord::write, (in, _) -> read(in));
 
   public AttachmentsRecord {
-    holdings = List.copyOf(holdings);
+    entries = List.copyOf(entries);
   }
 
   /** The attachments that copysets may serve. */
   NavigableSet<AttachmentId> admitted() {
-    return holdings.stream()
-        .filter(holding -> !holding.fencing())
-        .map(Holding::id)
+    return entries.stream()
+        .filter(entry -> !entry.fencing())
+        .map(AttachmentEntry::id)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** The record with every holder being fenced; empty if that changes nothing. */
   public Optional<AttachmentsRecord> fencingAll() {
-    return holdings.stream().allMatch(Holding::fencing)
+    return entries.stream().allMatch(AttachmentEntry::fencing)
         ? Optional.empty()
         : Optional.of(
-            new AttachmentsRecord(volume, holdings.stream().map(Holding::nowFencing).toList()));
+            new AttachmentsRecord(
+                volume, entries.stream().map(AttachmentEntry::nowFencing).toList()));
   }
 
   @Override
@@ -55,25 +57,25 @@ public record AttachmentsRecord(VolumeId volume, List<Holding> holdings) impleme
   }
 
   private void write(RecordWriter out) {
-    out.i64(volume.value()).list(holdings, AttachmentsRecord::writeHolding);
+    out.i64(volume.value()).list(entries, AttachmentsRecord::writeEntry);
   }
 
   private static AttachmentsRecord read(RecordReader in) {
-    return new AttachmentsRecord(new VolumeId(in.i64()), in.list(AttachmentsRecord::readHolding));
+    return new AttachmentsRecord(new VolumeId(in.i64()), in.list(AttachmentsRecord::readEntry));
   }
 
-  private static void writeHolding(RecordWriter out, Holding holding) {
-    out.i64(holding.id().value()).text(holding.host()).text(holding.requestId());
+  private static void writeEntry(RecordWriter out, AttachmentEntry entry) {
+    out.i64(entry.id().value()).text(entry.host()).text(entry.requestId());
     out.u8(
-        switch (holding.mode()) {
+        switch (entry.mode()) {
           case EXCLUSIVE -> 1;
           case SHARED -> 2;
         });
-    out.instant(holding.since()).flag(holding.fencing());
+    out.instant(entry.since()).flag(entry.fencing());
   }
 
-  private static Holding readHolding(RecordReader in) {
-    return new Holding(
+  private static AttachmentEntry readEntry(RecordReader in) {
+    return new AttachmentEntry(
         new AttachmentId(in.i64()),
         in.text(),
         in.text(),

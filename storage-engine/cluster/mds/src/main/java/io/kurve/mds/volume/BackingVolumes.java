@@ -153,7 +153,7 @@ public final class BackingVolumes {
           "the file system's volume " + volume.name() + " is deleted",
           "restore it with `kurve volume undelete " + volume.name() + "`");
     }
-    if (!holdings(volume.id()).stream().allMatch(Holding::fencing)) {
+    if (!entries(volume.id()).stream().allMatch(AttachmentEntry::fencing)) {
       throw new KurveException(
           ErrorCode.IN_USE,
           "the file system's volume " + volume.name() + " is attached",
@@ -201,7 +201,7 @@ public final class BackingVolumes {
 
   /** Whether a host has the volume open, or is still being fenced. */
   public boolean isAttached(VolumeId id) {
-    return !holdings(id).isEmpty();
+    return !entries(id).isEmpty();
   }
 
   public Change publish(VolumeId id, String host) {
@@ -215,13 +215,14 @@ public final class BackingVolumes {
     return List.of(
         new Change.Put(attachmentTable.provision(id).published(List.of())),
         new Change.Put(
-            new AttachmentsRecord(id, holdings(id).stream().map(Holding::nowFencing).toList())));
+            new AttachmentsRecord(
+                id, entries(id).stream().map(AttachmentEntry::nowFencing).toList())));
   }
 
   public void continueFences(VolumeId id) {
-    holdings(id).stream()
-        .filter(Holding::fencing)
-        .forEach(holding -> context.background(fencing.carryOn(holding.id())));
+    entries(id).stream()
+        .filter(AttachmentEntry::fencing)
+        .forEach(entry -> context.background(fencing.carryOn(entry.id())));
   }
 
   /** Hands the volume to {@link Purge}. */
@@ -229,7 +230,7 @@ public final class BackingVolumes {
     return new Change.Put(volumeTable.volume(id).orElseThrow().deleting());
   }
 
-  private List<Holding> holdings(VolumeId id) {
-    return attachmentTable.attachments(id).record().holdings();
+  private List<AttachmentEntry> entries(VolumeId id) {
+    return attachmentTable.attachments(id).record().entries();
   }
 }

@@ -66,9 +66,9 @@ public final class Fencing {
   private List<AttachmentId> beingFenced(Predicate<VolumeId> volumes) {
     return volumeTable.volumes().keySet().stream()
         .filter(volumes)
-        .flatMap(volume -> attachmentTable.attachments(volume).record().holdings().stream())
-        .filter(Holding::fencing)
-        .map(Holding::id)
+        .flatMap(volume -> attachmentTable.attachments(volume).record().entries().stream())
+        .filter(AttachmentEntry::fencing)
+        .map(AttachmentEntry::id)
         .toList();
   }
 
@@ -118,16 +118,16 @@ public final class Fencing {
       return Decision.reply(false);
     }
     AttachmentsRecord record = attachmentTable.attachments(volume.get()).record();
-    List<Holding> holdings = new ArrayList<>();
+    List<AttachmentEntry> entries = new ArrayList<>();
     boolean changed = false;
-    for (Holding holding : record.holdings()) {
-      boolean now = holding.id().equals(attachment) && !holding.fencing();
+    for (AttachmentEntry entry : record.entries()) {
+      boolean now = entry.id().equals(attachment) && !entry.fencing();
       changed |= now;
-      holdings.add(now ? holding.nowFencing() : holding);
+      entries.add(now ? entry.nowFencing() : entry);
     }
     return changed
         ? new Decision<>(
-            List.of(new Change.Put(new AttachmentsRecord(record.volume(), holdings))), () -> true)
+            List.of(new Change.Put(new AttachmentsRecord(record.volume(), entries))), () -> true)
         : Decision.reply(true);
   }
 
@@ -171,9 +171,9 @@ public final class Fencing {
 
   private Decision<Boolean> remove(VolumeId volume, AttachmentId attachment) {
     AttachmentsRecord record = attachmentTable.attachments(volume).record();
-    List<Holding> left =
-        record.holdings().stream().filter(h -> !h.id().equals(attachment)).toList();
-    return left.size() == record.holdings().size()
+    List<AttachmentEntry> left =
+        record.entries().stream().filter(h -> !h.id().equals(attachment)).toList();
+    return left.size() == record.entries().size()
         ? Decision.reply(false)
         : new Decision<>(List.of(new Change.Put(new AttachmentsRecord(volume, left))), () -> true);
   }

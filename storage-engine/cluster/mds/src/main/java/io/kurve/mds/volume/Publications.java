@@ -179,8 +179,8 @@ public final class Publications implements Provisioning {
   }
 
   private void requireHolder(VolumeRecord volume, AttachmentId attachment) {
-    if (holdings(volume.id()).stream()
-        .noneMatch(holding -> holding.id().equals(attachment) && !holding.fencing())) {
+    if (entries(volume.id()).stream()
+        .noneMatch(entry -> entry.id().equals(attachment) && !entry.fencing())) {
       throw Attachments.fenced(attachment);
     }
   }
@@ -234,17 +234,17 @@ public final class Publications implements Provisioning {
           volume, record.publications().stream().map(Publication::host).toList());
     }
     // The open of a shared volume waits for no fence: who had it must be gone before anybody comes.
-    for (Holding holding : holdings(volume.id())) {
-      if (record.publicationOf(holding.host()).isEmpty()) {
+    for (AttachmentEntry entry : entries(volume.id())) {
+      if (record.publicationOf(entry.host()).isEmpty()) {
         throw new KurveException(
-            holding.fencing() ? ErrorCode.IN_USE : ErrorCode.ATTACHED_ELSEWHERE,
+            entry.fencing() ? ErrorCode.IN_USE : ErrorCode.ATTACHED_ELSEWHERE,
             "volume %s is still attached to %s (%s%s)"
                 .formatted(
                     volume.name(),
-                    holding.host(),
-                    holding.id(),
-                    holding.fencing() ? ", being fenced" : ""),
-            holding.fencing() ? "wait, or see `kurve cluster status`" : "detach it there");
+                    entry.host(),
+                    entry.id(),
+                    entry.fencing() ? ", being fenced" : ""),
+            entry.fencing() ? "wait, or see `kurve cluster status`" : "detach it there");
       }
     }
   }
@@ -258,17 +258,21 @@ public final class Publications implements Provisioning {
     if (staying.size() < record.publications().size()) {
       requireEpoch(volume, record, epoch);
     }
-    List<Holding> holdings = holdings(volume.id());
-    List<Holding> after =
-        holdings.stream().map(one -> meant.test(one.host()) ? one.nowFencing() : one).toList();
+    List<AttachmentEntry> entries = entries(volume.id());
+    List<AttachmentEntry> after =
+        entries.stream().map(one -> meant.test(one.host()) ? one.nowFencing() : one).toList();
     List<Change> changes = new ArrayList<>();
     changes.add(new Change.Put(record.published(staying)));
-    if (!after.equals(holdings)) {
+    if (!after.equals(entries)) {
       changes.add(new Change.Put(new AttachmentsRecord(volume.id(), after)));
     }
     return new Decision<>(
         changes,
-        () -> holdings.stream().filter(one -> meant.test(one.host())).map(Holding::id).toList());
+        () ->
+            entries.stream()
+                .filter(one -> meant.test(one.host()))
+                .map(AttachmentEntry::id)
+                .toList());
   }
 
   private static void requireEpoch(VolumeRecord volume, ProvisionRecord record, long epoch) {
@@ -301,8 +305,8 @@ public final class Publications implements Provisioning {
         () -> true);
   }
 
-  private List<Holding> holdings(VolumeId volume) {
-    return attachmentTable.attachments(volume).record().holdings();
+  private List<AttachmentEntry> entries(VolumeId volume) {
+    return attachmentTable.attachments(volume).record().entries();
   }
 
   private Provisioned describe(VolumeRecord volume) {
@@ -313,7 +317,7 @@ public final class Publications implements Provisioning {
         record.fileSystemBegun(),
         record.epoch(),
         record.publications(),
-        holdings(volume.id()).stream()
+        entries(volume.id()).stream()
             .flatMap(one -> reports.of(one.id()).map(text -> text + " on " + one.host()).stream())
             .findFirst(),
         context.table(SnapshotTable.class).firstId(volume.id()));

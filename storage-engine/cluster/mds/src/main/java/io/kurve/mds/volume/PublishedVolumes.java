@@ -53,9 +53,9 @@ public final class PublishedVolumes {
         .volumeOf(attachment)
         .flatMap(volumeTable::volume)
         .filter(volume ->
-            attachmentTable.attachments(volume.id()).record().holdings().stream()
-                .filter(holding -> holding.id().equals(attachment) && !holding.fencing())
-                .anyMatch(holding -> !isPublished(volume, holding.host())))
+            attachmentTable.attachments(volume.id()).record().entries().stream()
+                .filter(entry -> entry.id().equals(attachment) && !entry.fencing())
+                .anyMatch(entry -> !isPublished(volume, entry.host())))
         .map(_ ->
             new KurveException(
                 ErrorCode.REFUSED,

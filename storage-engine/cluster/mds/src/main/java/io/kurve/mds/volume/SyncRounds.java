@@ -154,17 +154,17 @@ public final class SyncRounds {
   private Round start(String requestId, List<VolumeRecord> volumes) {
     List<Target> targets = new ArrayList<>();
     for (VolumeRecord volume : volumes) {
-      for (Holding holding :
-          context.table(AttachmentTable.class).attachments(volume.id()).record().holdings()) {
-        if (!holding.fencing()) {
+      for (AttachmentEntry entry :
+          context.table(AttachmentTable.class).attachments(volume.id()).record().entries()) {
+        if (!entry.fencing()) {
           // Random, so that an answer that was meant for an earlier leader matches nothing.
           long ticket = context.random().nextLong();
-          openByHost.computeIfAbsent(holding.host(), _ -> new TreeSet<>()).add(requestId);
+          openByHost.computeIfAbsent(entry.host(), _ -> new TreeSet<>()).add(requestId);
           targets.add(
               new Target(
                   volume.id(),
-                  holding.host(),
-                  new VolumeSync.Task(ticket, volume.name(), holding.id())));
+                  entry.host(),
+                  new VolumeSync.Task(ticket, volume.name(), entry.id())));
         }
       }
     }

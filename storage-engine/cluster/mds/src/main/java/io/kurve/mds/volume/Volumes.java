@@ -502,18 +502,18 @@ public final class Volumes implements VolumeAdmin {
   }
 
   public VolumeUse use(VolumeRecord volume) {
-    List<Holding> holdings = attachmentTable.attachments(volume.id()).record().holdings();
+    List<AttachmentEntry> entries = attachmentTable.attachments(volume.id()).record().entries();
     Optional<String> progress =
         volume.state() == Volume.State.DELETING
             ? Optional.of(purge.progress(volume.id()).orElse("waiting in the purge queue"))
             : Optional.empty();
     return new VolumeUse(
         volumeTable.describe(volume),
-        holdings.stream().map(holding -> leases.describe(volume, holding)).toList(),
+        entries.stream().map(entry -> leases.describe(volume, entry)).toList(),
         progress,
         volume.binned().map(bin::describe),
         volume.limits().isLimited()
-            && holdings.stream().map(Holding::id).anyMatch(leases::isThrottled));
+            && entries.stream().map(AttachmentEntry::id).anyMatch(leases::isThrottled));
   }
 
   /** For error texts: who, since when, and how it is with it now. */

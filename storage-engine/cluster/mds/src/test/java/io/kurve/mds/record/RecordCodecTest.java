@@ -70,12 +70,12 @@ import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.DrainRecord;
 import io.kurve.mds.topology.DurableRecord;
 import io.kurve.mds.topology.PoolRecord;
+import io.kurve.mds.volume.AttachmentEntry;
 import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.Binned;
 import io.kurve.mds.volume.ClaimRecord;
 import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.FormerCopysetsRecord;
-import io.kurve.mds.volume.Holding;
 import io.kurve.mds.volume.PolicyRecord;
 import io.kurve.mds.volume.ProvisionRecord;
 import io.kurve.mds.volume.RetentionClockRecord;
@@ -377,8 +377,10 @@ public class RecordCodecTest {
             new AttachmentsRecord(
                 new VolumeId(20),
                 List.of(
-                    new Holding(new AttachmentId(2), "h1", "r1", AccessMode.EXCLUSIVE, WHEN, true),
-                    new Holding(new AttachmentId(3), "h2", "r2", AccessMode.SHARED, WHEN, false)))),
+                    new AttachmentEntry(
+                        new AttachmentId(2), "h1", "r1", AccessMode.EXCLUSIVE, WHEN, true),
+                    new AttachmentEntry(
+                        new AttachmentId(3), "h2", "r2", AccessMode.SHARED, WHEN, false)))),
         Arguments.of(
             "segment-v1.hex",
             new SegmentRecord(
