@@ -86,7 +86,8 @@ final class BlockCopy {
 
   /** Ends with the slices that are missing or damaged. If there are none, the copy is complete. */
   CompletionStage<Map<Slice, KurveException>> read(SliceStore slices, EventLoop loop) {
-    return Chore.all(IntStream.range(0, LANES).mapToObj(lane -> readFrom(lane, 1, slices, loop)))
+    return RepeatingTask.all(
+            IntStream.range(0, LANES).mapToObj(lane -> readFrom(lane, 1, slices, loop)))
         .thenApply(_ -> unreadable);
   }
 

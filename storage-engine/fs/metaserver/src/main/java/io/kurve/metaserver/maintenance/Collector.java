@@ -46,7 +46,7 @@ record Collector(
     return ownership
         .map(Ownership::confirm)
         .orElse(CompletableFuture.completedStage(true))
-        .thenCompose(_ -> Chore.all(doomed.stream().map(slices::delete)))
+        .thenCompose(_ -> RepeatingTask.all(doomed.stream().map(slices::delete)))
         .thenComposeAsync(
             _ ->
                 namespace.transact(records -> {

@@ -193,7 +193,7 @@ final class Compactor {
                     failing.remove(place);
                     end(place);
                   } else {
-                    noteFailure(place, Chore.describe("compaction", failure));
+                    noteFailure(place, RepeatingTask.describe("compaction", failure));
                     loop.schedule(FAILURE_PAUSE, () -> end(place));
                   }
                 },
@@ -275,7 +275,7 @@ final class Compactor {
     if (damaged.size() >= MOST_DAMAGED) {
       throw failure;
     }
-    Problem problem = Chore.describe("compaction of inode " + job.block().inode(), failure);
+    Problem problem = RepeatingTask.describe("compaction of inode " + job.block().inode(), failure);
     LOG.warn(problem.line());
     damaged.put(job.entry().key(), new Damage(loop.nanoTime(), unreadable.keySet(), problem));
   }

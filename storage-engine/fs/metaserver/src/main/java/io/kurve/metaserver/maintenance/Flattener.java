@@ -62,7 +62,7 @@ record Flattener(Namespace namespace, SliceStore slices, TaskLimit copies, Event
   private CompletionStage<?> copyAll(List<DeadSlice> needed) {
     return copies.run(
         needed.stream().mapToLong(DeadSlice::getLength).sum(),
-        () -> Chore.all(needed.stream().map(this::copy)),
+        () -> RepeatingTask.all(needed.stream().map(this::copy)),
         () -> LOG.warn("A step of flattening has stalled, so another copy begins beside it"));
   }
 

@@ -45,9 +45,9 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
   private final Optional<Ownership> ownership;
   private final EventLoop loop;
   private final Compactor compactor;
-  private final Chore collection;
-  private final Chore compaction;
-  private final List<Chore> chores;
+  private final RepeatingTask collection;
+  private final RepeatingTask compaction;
+  private final List<RepeatingTask> tasks;
   private final long maxInlineBytes;
   private final AtomicLong batches = new AtomicLong();
   private final Map<Check.Scope, Check> checks = new EnumMap<>(Check.Scope.class);
@@ -67,21 +67,22 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
     this.maxInlineBytes = ownership.isPresent() ? BUCKET_INLINE_BYTES : VOLUME_INLINE_BYTES;
     Compactor copier =
         new Compactor(namespace, slices, loop, random, compactions, spaceIsShort, maxInlineBytes);
-    Chore collecting =
-        new Chore(
+    RepeatingTask collecting =
+        new RepeatingTask(
             "collection", loop, PAUSE, new Collector(namespace, slices, ownership, loop)::step);
     Sweeper sweeper = new Sweeper(namespace, slices, loop, copier::isWriting, spaceIsShort);
     this.compactor = copier;
     this.collection = collecting;
-    this.compaction = new Chore("compaction", loop, PAUSE, copier::step);
-    this.chores =
+    this.compaction = new RepeatingTask("compaction", loop, PAUSE, copier::step);
+    this.tasks =
         Stream.concat(
                 ownership.stream()
-                    .map(owner -> new Chore("claiming the prefix", loop, PAUSE, owner::renewIfDue)),
+                    .map(owner ->
+                        new RepeatingTask("claiming the prefix", loop, PAUSE, owner::renewIfDue)),
                 Stream.of(
                     compaction,
                     collection,
-                    new Chore("the sweep", loop, SWEEP_PAUSE, sweeper::step)))
+                    new RepeatingTask("the sweep", loop, SWEEP_PAUSE, sweeper::step)))
             .toList();
   }
 
@@ -152,7 +153,7 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
             checks.values().forEach(running -> running.changed(inode, bytes, inodes));
           }
         });
-    chores.forEach(Chore::wake);
+    tasks.forEach(RepeatingTask::wake);
   }
 
   @Override
@@ -201,17 +202,19 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
 
   /** Why some background work fails. It is tried again without limit. */
   public Optional<Problem> problem() {
-    return chores.stream()
-        .flatMap(chore -> chore.problem().stream())
+    return tasks.stream()
+        .flatMap(task -> task.problem().stream())
         .findFirst()
         .or(compactor::problem)
         .or(() ->
-            namespace.orphanFailure().map(why -> Chore.describe("deleting unlinked files", why)));
+            namespace
+                .orphanFailure()
+                .map(why -> RepeatingTask.describe("deleting unlinked files", why)));
   }
 
   /** The namespace stays open. */
   @Override
   public void close() {
-    loop.execute(() -> chores.forEach(Chore::stop));
+    loop.execute(() -> tasks.forEach(RepeatingTask::stop));
   }
 }

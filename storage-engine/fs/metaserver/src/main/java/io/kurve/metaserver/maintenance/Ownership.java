@@ -66,7 +66,7 @@ public final class Ownership {
     this.start = random.nextLong();
   }
 
-  /** A step of a chore. Renewing also when idle makes every copy out of date soon. */
+  /** A step of a task. Renewing also when idle makes every copy out of date soon. */
   CompletionStage<Boolean> renewIfDue() {
     return isFresh() ? CompletableFuture.completedStage(false) : confirm().thenApply(_ -> false);
   }
@@ -102,7 +102,7 @@ public final class Ownership {
             .thenCompose(keys -> {
               List<String> others =
                   keys.stream().filter(key -> !key.equals(prefix.ownerKey())).toList();
-              return Chore.all(
+              return RepeatingTask.all(
                       (others.isEmpty() ? keys : others).stream().map(prefix.objects()::delete))
                   .thenApply(_ -> !others.isEmpty());
             })

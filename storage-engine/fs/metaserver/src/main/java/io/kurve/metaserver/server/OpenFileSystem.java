@@ -24,7 +24,7 @@ import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
-import io.kurve.metaserver.maintenance.SnapshotChores;
+import io.kurve.metaserver.maintenance.SnapshotTasks;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.namespace.TailRecovery;
 import io.kurve.metaserver.records.Records;
@@ -207,8 +207,8 @@ final class OpenFileSystem implements AutoCloseable {
               resources.ports().clock(),
               resources.ports().threads("recovery-points"));
       closers.push(points::close);
-      SnapshotChores snapshots =
-          SnapshotChores.start(namespace, slices, resources.bucketCompactions(), points, loop);
+      SnapshotTasks snapshots =
+          SnapshotTasks.start(namespace, slices, resources.bucketCompactions(), points, loop);
       closers.push(() -> loop.execute(snapshots::stop));
       Orders orders =
           new Orders(

@@ -7,7 +7,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.time.EventLoop;
-import io.kurve.metaserver.maintenance.SnapshotChores;
+import io.kurve.metaserver.maintenance.SnapshotTasks;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Records;
 import java.util.Optional;
@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 final class Orders {
   private final MetaserverRegistry mds;
   private final Namespace namespace;
-  private final Optional<SnapshotChores> snapshots;
+  private final Optional<SnapshotTasks> snapshots;
   private final Supplier<CompletionStage<Void>> releaseAncestors;
   private final EventLoop loop;
 
@@ -40,7 +40,7 @@ final class Orders {
   Orders(
       MetaserverRegistry mds,
       Namespace namespace,
-      Optional<SnapshotChores> snapshots,
+      Optional<SnapshotTasks> snapshots,
       Supplier<CompletionStage<Void>> releaseAncestors,
       EventLoop loop) {
     this.mds = mds;
@@ -55,25 +55,25 @@ final class Orders {
     upgrade.runIf(
         record.format() > upgradedTo,
         () -> namespace.upgrade(record.format()).thenRun(() -> upgradedTo = record.format()));
-    snapshots.ifPresent(chores -> {
-      pinOrders.runIf(!assignment.pinOrders().isEmpty(), () -> obey(chores, assignment));
+    snapshots.ifPresent(tasks -> {
+      pinOrders.runIf(!assignment.pinOrders().isEmpty(), () -> obey(tasks, assignment));
       flattening.runIf(
           record.ancestry().flattening() && !record.ancestry().ancestors().isEmpty(),
           () ->
-              chores
+              tasks
                   .flatten()
                   .thenCompose(_ -> releaseAncestors.get())
                   .thenCompose(_ -> mds.flattened(assignment.id())));
     });
   }
 
-  private CompletionStage<Void> obey(SnapshotChores chores, Assignment assignment) {
+  private CompletionStage<Void> obey(SnapshotTasks tasks, Assignment assignment) {
     CompletableFuture<?>[] all = new CompletableFuture<?>[assignment.pinOrders().size()];
     int count = 0;
     // They are for different pins, so their order does not matter.
     for (PinOrder order : assignment.pinOrders()) {
       all[count++] =
-          chores
+          tasks
               .obey(order)
               .thenCompose(_ -> mds.pinOrderDone(assignment.id(), order))
               .toCompletableFuture();
@@ -88,13 +88,13 @@ final class Orders {
             .problem
             .or(() -> pinOrders.problem)
             .or(() -> flattening.problem)
-            .or(() -> snapshots.flatMap(SnapshotChores::problem))
+            .or(() -> snapshots.flatMap(SnapshotTasks::problem))
             .filter(_ -> report.problem().isEmpty());
     return namespace
         .transact(Records::format)
         .thenCombine(
             snapshots
-                .map(SnapshotChores::pins)
+                .map(SnapshotTasks::pins)
                 .orElse(CompletableFuture.completedStage(SharedFileSystem.Pins.NONE)),
             problem.map(report::withProblem).orElse(report)::withFormat);
   }

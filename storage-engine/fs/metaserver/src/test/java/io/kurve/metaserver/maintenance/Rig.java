@@ -71,7 +71,7 @@ final class Rig {
   final Namespace namespace;
   final Ownership ownership;
   final Maintenance maintenance;
-  final SnapshotChores snapshots;
+  final SnapshotTasks snapshots;
 
   ReleaseGuard guard = _ -> CompletableFuture.completedStage(true);
   long session;
@@ -137,7 +137,7 @@ final class Rig {
               namespace, new HeldPuts(), ownership, loop, random, new TaskLimit(loop));
     }
     snapshots =
-        SnapshotChores.start(namespace, slices, flattenings, pin -> guard.mayRelease(pin), loop);
+        SnapshotTasks.start(namespace, slices, flattenings, pin -> guard.mayRelease(pin), loop);
   }
 
   /** Without a session. */

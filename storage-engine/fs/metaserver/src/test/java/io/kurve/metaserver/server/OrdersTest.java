@@ -17,7 +17,7 @@ import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.fsprotocol.LeaseBudget;
-import io.kurve.metaserver.maintenance.SnapshotChores;
+import io.kurve.metaserver.maintenance.SnapshotTasks;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.store.MemoryStore;
@@ -61,7 +61,7 @@ final class OrdersTest {
           mds,
           namespace,
           Optional.of(
-              SnapshotChores.start(
+              SnapshotTasks.start(
                   namespace,
                   new BucketSlices(new InMemoryObjectStore(), "fs/"),
                   new TaskLimit(loop),

@@ -12,9 +12,12 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Repeats a step on the loop, one at a time: at once while there is work, else after a pause. */
-final class Chore {
-  private static final Logger LOG = LoggerFactory.getLogger(Chore.class);
+/**
+ * A background task that repeats one step on the event loop. Steps never overlap. The next step
+ * starts at once while there is work, and after a pause if there is none or a step has failed.
+ */
+final class RepeatingTask {
+  private static final Logger LOG = LoggerFactory.getLogger(RepeatingTask.class);
 
   private final String name;
   private final EventLoop loop;
@@ -29,7 +32,8 @@ final class Chore {
   /**
    * @param step ends, on any thread, with whether there may be more work
    */
-  Chore(String name, EventLoop loop, Duration pause, Supplier<CompletionStage<Boolean>> step) {
+  RepeatingTask(
+      String name, EventLoop loop, Duration pause, Supplier<CompletionStage<Boolean>> step) {
     this.name = name;
     this.loop = loop;
     this.pause = pause;

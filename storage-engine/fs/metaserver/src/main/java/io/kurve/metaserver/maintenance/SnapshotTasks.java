@@ -14,15 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The work for a file system's pins and for its flattening. Call the methods on the event loop. */
-public final class SnapshotChores {
+public final class SnapshotTasks {
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
   private final Namespace namespace;
-  private final Chore releases;
-  private final Chore flattening;
+  private final RepeatingTask releases;
+  private final RepeatingTask flattening;
   private final CompletableFuture<Boolean> flat = new CompletableFuture<>();
 
-  private SnapshotChores(
+  private SnapshotTasks(
       Namespace namespace,
       SliceStore slices,
       TaskLimit copies,
@@ -30,10 +30,12 @@ public final class SnapshotChores {
       EventLoop loop) {
     this.namespace = namespace;
     this.releases =
-        new Chore("releasing pins", loop, PAUSE, new PinReleases(namespace, guard, loop)::step);
+        new RepeatingTask(
+            "releasing pins", loop, PAUSE, new PinReleases(namespace, guard, loop)::step);
     Flattener flattener = new Flattener(namespace, slices, copies, loop);
     this.flattening =
-        new Chore("flattening", loop, PAUSE, () -> flattener.step().thenApply(this::noteProgress));
+        new RepeatingTask(
+            "flattening", loop, PAUSE, () -> flattener.step().thenApply(this::noteProgress));
     var _ = flat.thenRunAsync(flattening::stop, loop);
   }
 
@@ -45,15 +47,15 @@ public final class SnapshotChores {
   }
 
   /** May be called on any thread. */
-  public static SnapshotChores start(
+  public static SnapshotTasks start(
       Namespace namespace,
       SliceStore slices,
       TaskLimit copies,
       ReleaseGuard guard,
       EventLoop loop) {
-    SnapshotChores chores = new SnapshotChores(namespace, slices, copies, guard, loop);
-    loop.execute(chores.releases::wake);
-    return chores;
+    SnapshotTasks tasks = new SnapshotTasks(namespace, slices, copies, guard, loop);
+    loop.execute(tasks.releases::wake);
+    return tasks;
   }
 
   /** Ends when the order's effect is durable. */
