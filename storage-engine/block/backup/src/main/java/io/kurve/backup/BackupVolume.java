@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.backup.spi.Progress;
 import io.kurve.client.BlockVolume;
 import io.kurve.client.Flight;
 import io.kurve.core.failure.ErrorCode;

@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.backup.spi.Slices;
 import io.kurve.core.unit.Geometry;
 import java.nio.ByteBuffer;
 import java.util.BitSet;

@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import static io.kurve.core.failure.Stages.await;
 
+import io.kurve.backup.spi.Slices;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.BitSet;

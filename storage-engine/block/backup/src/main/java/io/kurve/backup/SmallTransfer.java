@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.backup.spi.Progress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.ByteSize;

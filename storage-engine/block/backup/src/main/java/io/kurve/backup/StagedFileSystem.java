@@ -2,6 +2,9 @@ package io.kurve.backup;
 
 import static io.kurve.core.failure.Stages.await;
 
+import io.kurve.backup.spi.ClusterAccess;
+import io.kurve.backup.spi.FileSystemTarget;
+import io.kurve.backup.spi.Progress;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

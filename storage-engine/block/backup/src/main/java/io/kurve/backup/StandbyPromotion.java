@@ -2,6 +2,8 @@ package io.kurve.backup;
 
 import static io.kurve.core.failure.Stages.await;
 
+import io.kurve.backup.spi.ClusterAccess;
+import io.kurve.backup.spi.Progress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.RestoreVolumeNames;

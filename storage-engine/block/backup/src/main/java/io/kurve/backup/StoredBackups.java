@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.backup.spi.Progress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package io.kurve.backup;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.backup.spi.Slices;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

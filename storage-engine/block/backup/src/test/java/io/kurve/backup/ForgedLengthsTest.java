@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.backup.spi.Slices;
 import io.kurve.core.failure.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.backup.spi.ClusterAccess;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

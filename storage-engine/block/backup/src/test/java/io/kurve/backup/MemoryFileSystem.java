@@ -3,6 +3,7 @@ package io.kurve.backup;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.backup.spi.Slices;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Ancestry;

@@ -4,6 +4,7 @@ import static io.kurve.backup.Rig.DATA;
 import static io.kurve.backup.Rig.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.backup.spi.Progress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RestoreVolumeNames;

@@ -4,9 +4,9 @@ import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.backup.FileSystemBackups;
 import io.kurve.backup.FileSystemPrefix;
-import io.kurve.backup.FileSystemTarget;
 import io.kurve.backup.Repository;
-import io.kurve.backup.Slices;
+import io.kurve.backup.spi.FileSystemTarget;
+import io.kurve.backup.spi.Slices;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystems;

@@ -1,6 +1,6 @@
 package io.kurve.simulation;
 
-import io.kurve.backup.ClusterAccess;
+import io.kurve.backup.spi.ClusterAccess;
 import io.kurve.client.BlockVolume;
 import io.kurve.client.volume.VolumeLimits;
 import io.kurve.client.volume.VolumeOpener;

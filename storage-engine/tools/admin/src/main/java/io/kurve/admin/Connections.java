@@ -1,6 +1,6 @@
 package io.kurve.admin;
 
-import io.kurve.backup.ClusterAccess;
+import io.kurve.backup.spi.ClusterAccess;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

@@ -2,10 +2,10 @@ package io.kurve.metaserver.recovery;
 
 import static io.kurve.core.failure.Stages.await;
 
-import io.kurve.backup.ClusterAccess;
 import io.kurve.backup.EncryptionKey;
-import io.kurve.backup.Progress;
 import io.kurve.backup.RecoveryPoints;
+import io.kurve.backup.spi.ClusterAccess;
+import io.kurve.backup.spi.Progress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Ancestry;

@@ -2,7 +2,7 @@ package io.kurve.metaserver.recovery;
 
 import static io.kurve.core.failure.Stages.await;
 
-import io.kurve.backup.Slices;
+import io.kurve.backup.spi.Slices;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

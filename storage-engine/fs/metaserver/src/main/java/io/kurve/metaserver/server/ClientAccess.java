@@ -1,6 +1,6 @@
 package io.kurve.metaserver.server;
 
-import io.kurve.backup.ClusterAccess;
+import io.kurve.backup.spi.ClusterAccess;
 import io.kurve.client.BlockVolume;
 import io.kurve.client.cluster.KurveClient;
 import io.kurve.core.id.ClusterId;

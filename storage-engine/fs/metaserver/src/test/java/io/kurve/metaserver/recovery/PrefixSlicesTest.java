@@ -5,7 +5,7 @@ import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kurve.backup.Slices;
+import io.kurve.backup.spi.Slices;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsprotocol.v1.Extent;

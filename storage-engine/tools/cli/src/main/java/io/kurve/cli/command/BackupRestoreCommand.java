@@ -2,9 +2,9 @@ package io.kurve.cli.command;
 
 import io.kurve.backup.BackupRestorer;
 import io.kurve.backup.EncryptedVolumes;
-import io.kurve.backup.Progress;
 import io.kurve.backup.Selection;
 import io.kurve.backup.StandbyRestorer;
+import io.kurve.backup.spi.Progress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;

@@ -3,12 +3,12 @@ package io.kurve.cli.command;
 import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.admin.Connections;
-import io.kurve.backup.ClusterAccess;
 import io.kurve.backup.FileSystemBackups;
 import io.kurve.backup.FileSystemPrefix;
-import io.kurve.backup.FileSystemTarget;
 import io.kurve.backup.Repository;
-import io.kurve.backup.Slices;
+import io.kurve.backup.spi.ClusterAccess;
+import io.kurve.backup.spi.FileSystemTarget;
+import io.kurve.backup.spi.Slices;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;

@@ -1,10 +1,10 @@
 package io.kurve.cli.command;
 
 import io.kurve.backup.BackupRestorer;
-import io.kurve.backup.Progress;
 import io.kurve.backup.Repository;
 import io.kurve.backup.SmallTransfer;
 import io.kurve.backup.StandbyRestorer;
+import io.kurve.backup.spi.Progress;
 import picocli.CommandLine.Option;
 
 /** The option of a transfer that is one of several in {@link BackupBatchCommand}. */

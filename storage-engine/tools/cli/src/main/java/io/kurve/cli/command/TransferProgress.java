@@ -1,6 +1,6 @@
 package io.kurve.cli.command;
 
-import io.kurve.backup.Progress;
+import io.kurve.backup.spi.Progress;
 import io.kurve.cli.output.Console;
 import io.kurve.core.unit.ByteSize;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.kurve.backup;
+package io.kurve.backup.spi;
 
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.SharedFileSystem;

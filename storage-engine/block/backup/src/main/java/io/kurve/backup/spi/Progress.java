@@ -1,4 +1,4 @@
-package io.kurve.backup;
+package io.kurve.backup.spi;
 
 /** Hears how far a transfer is, from several threads at once. Bytes are counted uncompressed. */
 @FunctionalInterface

@@ -1,4 +1,4 @@
-package io.kurve.backup;
+package io.kurve.backup.spi;
 
 import io.kurve.client.BlockVolume;
 import java.nio.ByteBuffer;
