@@ -58,7 +58,8 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Standby</b>: the claim stays Pending. A newer backup or a promotion moves the restore
  *       on.
  *   <li><b>Completed</b>: the claim is bound. This phase is final.
- *   <li><b>Failed</b>: the restore can't succeed. This phase is final, so a standby waits instead.
+ *   <li><b>Failed</b>: the restore can't succeed. This phase is final, so a standby waits instead
+ *       until its PersistentVolume exists.
  * </ul>
  */
 final class RestoreStep {

@@ -52,11 +52,11 @@ import org.slf4j.LoggerFactory;
  *                 |                                  | committed by the majority
  *                 v                                  |
  *            ReplicaInbox (VoteGate) ---------------node
+ * </pre>
  *
  * <p>The replica reports one of five roles. Elections move it between FOLLOWER, CANDIDATE and
- * LEADER. It is INSTALLING while it copies another replica's checkpoint. It is FAILED, for good, after
- * an error or {@link #close}.
- * </pre>
+ * LEADER. It is INSTALLING while it copies another replica's checkpoint. It is FAILED, for good,
+ * after an error or {@link #close}.
  */
 final class JraftReplica<R> implements ReplicatedLog<R> {
   /** Fits a write of 1 MiB and its header. A WAL frame holds twice this limit. */

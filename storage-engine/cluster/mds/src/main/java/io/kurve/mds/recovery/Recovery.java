@@ -63,8 +63,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings the metadata store up to date after it was restored from an older copy. The copysets know
- * what has happened since the copy was made, so the missing records are rebuilt from them. No
- * volume is served until the recovery is done.
+ * what has happened since the copy was made, so the missing records are rebuilt from them. The MDS
+ * serves no volume until the recovery is done.
  *
  * <pre>
  *   recover    one transaction raises the counters above all that the disks have seen, and records

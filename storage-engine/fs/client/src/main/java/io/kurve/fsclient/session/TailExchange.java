@@ -15,8 +15,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
- * The mount's side of early replies (ADR 208). Every request of a session passes through this
- * class, which logs the tails that replies bring, and reports the logged tail to a new metaserver.
+ * The mount's side of early replies (ADR 208). An open session's requests pass through this class,
+ * which logs the tails that replies bring, and reports the logged tail to a new metaserver.
  *
  * <p>An <em>early reply</em> answers a change before the metaserver's journal has made the change
  * durable. The reply carries the journal's <em>tail</em>: the transactions that are not durable

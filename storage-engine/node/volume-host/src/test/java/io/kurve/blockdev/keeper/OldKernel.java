@@ -1,6 +1,6 @@
 package io.kurve.blockdev.keeper;
 
-/** Deposits as they are before Linux 6.9. */
+/** Kept descriptors as they are before Linux 6.9. */
 public final class OldKernel {
   private OldKernel() {}
 
