@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +24,10 @@ final class SafetyTableTest {
   private static final Pattern RULE =
       Pattern.compile(
           "(?ms)^### Rule (?<number>[DFRS]?\\d+):.*?^\\*\\*Tests:\\*\\*(?<tests>.*?)(?=^#|\\z)");
+
+  /** A row of the index, which links to one rule or to a range such as {@code D1 to D14}. */
+  private static final Pattern INDEX_ROW =
+      Pattern.compile("(?m)^\\| \\[(?<series>[DFRS]?)(?<first>\\d+)(?: to [DFRS]?(?<last>\\d+))?]");
 
   /** {@code Class.rule02…}, followed by a count if there is more than one such test. */
   private static final Pattern SHOWN =
@@ -38,6 +43,12 @@ final class SafetyTableTest {
       Pattern.compile("`(?<type>[A-Z]\\w*(?:Test|IT|Contract))(?:\\.(?<member>\\w+))?");
 
   private static final Map<String, String> SOURCES = sources();
+
+  @Test
+  void theIndexNamesExactlyTheRulesInTheirOrder() throws IOException {
+    assertThat(INDEX_ROW.matcher(page()).results().flatMap(SafetyTableTest::numbers))
+        .containsExactlyElementsOf(rules().stream().map(rule -> rule.group("number")).toList());
+  }
 
   @Test
   void eachTestThatTheRulesNameIsThereAndCounted() throws IOException {
@@ -124,8 +135,18 @@ final class SafetyTableTest {
     }
   }
 
+  private static Stream<String> numbers(MatchResult indexRow) {
+    int first = Integer.parseInt(indexRow.group("first"));
+    int last = indexRow.group("last") == null ? first : Integer.parseInt(indexRow.group("last"));
+    return IntStream.rangeClosed(first, last).mapToObj(number -> indexRow.group("series") + number);
+  }
+
+  private static String page() throws IOException {
+    return Files.readString(ROOT.resolve("docs/internals/safety.md"));
+  }
+
   private static List<MatchResult> rules() throws IOException {
-    String page = Files.readString(ROOT.resolve("docs/internals/safety.md"));
+    String page = page();
     List<MatchResult> rules = RULE.matcher(page).results().toList();
     assertThat(rules)
         .hasSizeGreaterThanOrEqualTo(55 + 24 + 16)
