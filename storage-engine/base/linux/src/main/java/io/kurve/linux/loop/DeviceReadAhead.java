@@ -32,7 +32,7 @@ final class DeviceReadAhead {
     }
   }
 
-  /** For an attachment in use. Any value but the kernel's default is an administrator's choice. */
+  /** Undoes {@link #restore}. Any value but the kernel's default is an administrator's choice. */
   void raiseDefault(String device) {
     set(device, present -> isWanted && present.equals(DEFAULT_KIB));
   }

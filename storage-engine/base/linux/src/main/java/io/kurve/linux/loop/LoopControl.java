@@ -78,11 +78,6 @@ final class LoopControl {
     }
   }
 
-  /** For a device that another process has configured. Releases before 0.7.0 set no read-ahead. */
-  void inherit(String name) {
-    readAhead.raiseDefault(name);
-  }
-
   Status status(int device, String name) throws PosixException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment info = arena.allocate(INFO_BYTES, 8);

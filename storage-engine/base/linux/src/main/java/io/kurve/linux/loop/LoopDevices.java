@@ -91,7 +91,6 @@ public final class LoopDevices {
           device.path() + " is not bound to " + backingFile + " with direct I/O",
           "detach and attach again");
     }
-    control.inherit("/dev/loop" + number);
     return device;
   }
 

@@ -12,8 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(300)
 @ExtendWith(LoopDeviceLock.class)
@@ -22,20 +20,19 @@ class DeviceReadAheadTest {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @CsvSource({"128, 1024", "256, 256"})
-  void aSuccessorRaisesOnlyTheKernelsDefault(String before, String after) throws Exception {
+  @Test
+  void aSuccessorKeepsAnAdministratorsValue() throws Exception {
     Posix posix = new Posix();
     LoopDevices loops = new LoopDevices(posix, new DescriptorOwner(posix));
     Path file = Files.write(directory.resolve("file"), new byte[1 << 20]);
     LoopDevice device = loops.configure(ATTACHMENT, file, 4096);
     DeviceSetting setting = new DeviceSetting(device.path().toString(), "read_ahead_kb");
     try {
-      setting.write(before);
+      setting.write("128");
 
       loops.inherit(ATTACHMENT, device.number(), file);
 
-      assertThat(setting.read()).isEqualTo(after);
+      assertThat(setting.read()).isEqualTo("128");
     } finally {
       device.release(() -> {});
     }
