@@ -179,7 +179,7 @@ public final class FileSystemBackups implements StoredBackups {
     return part;
   }
 
-  /** Of several backups of one snapshot, one whose data is damaged is the last resort. */
+  /** If a snapshot has several backups, a backup with damaged data is chosen last. */
   private Selection usable(Selection selection) {
     Catalog catalog = new Catalog(metadata);
     List<Backup> copies =

@@ -157,7 +157,7 @@ public final class Importer {
     var _ = candidates(new Choice(name, Optional.empty(), Optional.empty()));
   }
 
-  /** Of the file systems that rollbacks have put in each other's place, takes the last. */
+  /** If rollbacks have replaced the file system, takes the newest replacement. */
   private Found find(Choice choice) {
     return candidates(choice).stream()
         .max(Comparator.comparingLong(one -> Long.parseLong(one.point().name().snapshot())))

@@ -24,7 +24,7 @@ final class SliceWriter {
   private long putBytes;
   private int next;
 
-  /** Of the slice with the number {@link #next}. */
+  /** The bytes of the slice with the number {@link #next}. */
   private @Nullable ByteBuffer content;
 
   private SliceWriter(Slices target, SliceIndex index) {

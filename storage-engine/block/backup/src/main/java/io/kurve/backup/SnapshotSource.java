@@ -31,7 +31,7 @@ record SnapshotSource(
     Supplier<List<Snapshot>> siblings)
     implements BackupSource {
 
-  /** Of one of the volumes of a file system, whose snapshots are not listed with the others. */
+  /** The source for a volume of a file system, whose snapshots are listed separately. */
   static SnapshotSource ofPart(
       Repository repository,
       ClusterAccess cluster,

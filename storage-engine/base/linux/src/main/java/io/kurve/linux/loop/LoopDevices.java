@@ -82,8 +82,8 @@ public final class LoopDevices {
             .findFirst()
             .orElseThrow(() -> new IllegalStateException(attachment + " has no loop device"));
     LoopDevice device = new LoopDevice(posix, control, descriptors, owned, number);
-    // Of a mount namespace that has ended with its container, the kernel tells the file's name
-    // alone.
+    // If the file's mount namespace has ended with its container, the kernel reports only the
+    // file's name.
     if (backingFile(number).filter(file -> file.endsWith(backingFile.getFileName())).isEmpty()
         || !isDirect(number)) {
       throw new KurveException(

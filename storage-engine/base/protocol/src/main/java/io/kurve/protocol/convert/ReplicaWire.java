@@ -106,7 +106,7 @@ public final class ReplicaWire {
       case SLOW_WRITE -> slowWrite(header.getSlowWrite());
       case CHECKPOINT -> checkpointQuery(header.getCheckpoint());
       case CHUNK_SUMS -> {}
-      // Of a later version, perhaps: it is answered.
+      // The request may be from a later version, and still gets an answer.
       case REQUEST_NOT_SET -> {}
     }
   }

@@ -108,7 +108,7 @@ final class ChunkInstall {
     if (differing.isEmpty() && kept.isEmpty()) {
       return Outcome.NO_WORK;
     }
-    // Of few blocks the digests one by one are less than the table was.
+    // With few blocks, their single digests are smaller than the table, so they are used at once.
     boolean allTheSame =
         differing.isEmpty() && kept.cardinality() > RUN_BLOCKS && hasTheSourcesContent();
     if (!allTheSame) {

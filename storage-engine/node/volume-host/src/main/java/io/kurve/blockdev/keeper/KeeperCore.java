@@ -173,7 +173,7 @@ final class KeeperCore {
     if (active.isPresent()) {
       return List.of(new Action.Refuse(pid, "another volume host is active"));
     }
-    // Of a keeper that died: it has all descriptors.
+    // This volume host has outlived an earlier keeper, and already has all descriptors.
     strangerLives = false;
     everServed = true;
     active = OptionalLong.of(pid);
