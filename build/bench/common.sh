@@ -72,7 +72,7 @@ add_volume() {
   kurve volume attach "$1"
 }
 
-# mount_new TYPE NAME SIZE: mounts a new file system at $work/NAME. The options of mkfs are the CSI driver's.
+# mount_new TYPE NAME SIZE [MKFS-OPTION...]: mounts a new file system at $work/NAME. The other options are the CSI driver's.
 mount_new() {
   mkdir "$work/$2"
   if [ "$1" = shared ]; then
@@ -82,8 +82,8 @@ mount_new() {
   fi
   add_volume "$2" "$3"
   case $1 in
-    ext4) mkfs.ext4 -q -b 4096 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "/dev/kurve/$2" ;;
-    xfs) mkfs.xfs -q -K -s size=4096 "/dev/kurve/$2" ;;
+    ext4) mkfs.ext4 -q -b 4096 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "${@:4}" "/dev/kurve/$2" ;;
+    xfs) mkfs.xfs -q -K -s size=4096 "${@:4}" "/dev/kurve/$2" ;;
   esac
   mount "/dev/kurve/$2" "$work/$2"
   mounts+=("$work/$2")

@@ -39,7 +39,6 @@ final class RateLimitIT {
     }
   }
 
-  /** Prints the figures for docs/reference/performance.md. */
   @Test
   void aNeighbourIsNotThrottled() throws Exception {
     try (TestPlayground playground = TestPlayground.up(folder)) {
