@@ -108,7 +108,7 @@ final class ChunkInstall {
     if (differing.isEmpty() && kept.isEmpty()) {
       return Outcome.NO_WORK;
     }
-    // With few blocks, their single digests are smaller than the table, so they are used at once.
+    // With few blocks, skip the chunk's digest: the blocks' own digests are smaller than the table.
     boolean allTheSame =
         differing.isEmpty() && kept.cardinality() > RUN_BLOCKS && hasTheSourcesContent();
     if (!allTheSame) {
