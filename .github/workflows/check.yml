@@ -29,7 +29,9 @@ jobs:
         env:
           WITH_PARTS: ${{ github.ref_type == 'tag' || (github.event_name != 'push' && github.event_name != 'pull_request') }}
         run: |
-          runs=$({ echo ci; [ "$WITH_PARTS" = false ] || build/run-parts names; } | jq --raw-input . | jq --slurp --compact-output .)
+          # Each run gets twice its limit, and 40 minutes to build Kurve and the tests' tools.
+          runs=$({ echo ci 40; [ "$WITH_PARTS" = false ] || build/run-parts limits; } |
+            jq --raw-input 'split(" ") | {run: .[0], minutes: (2 * (.[1] | tonumber) + 40)}' | jq --slurp --compact-output .)
           echo "runs=$runs" >>"$GITHUB_OUTPUT"
 
   check:
@@ -38,10 +40,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        run: ${{ fromJSON(needs.list.outputs.runs) }}
+        include: ${{ fromJSON(needs.list.outputs.runs) }}
     runs-on: ubuntu-24.04
-    # A runner first builds Kurve and the tests' tools.
-    timeout-minutes: 120
+    timeout-minutes: ${{ matrix.minutes }}
     steps:
       - uses: actions/checkout@v5
         with:

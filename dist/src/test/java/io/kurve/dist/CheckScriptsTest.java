@@ -38,6 +38,8 @@ final class CheckScriptsTest {
       done
       """;
 
+  private static final String PAGE = "docs/reference/tested.md";
+
   @TempDir Path folder = Path.of("");
   private Path tree = Path.of("");
 
@@ -50,16 +52,20 @@ final class CheckScriptsTest {
         "build/parts",
         "# A comment.\nunits tests FirstTest\n  SecondIT@key=1\n\nnodes Required one two@RELEASE=r1 three\n");
     write("build/budgets", "check playgrounds 2\napi worlds 0\n");
+    write("../gitconfig", "[user]\nname = test\nemail = test@localhost\n");
     write(".gitignore", "target/\n");
-    for (String script : List.of("run-parts", "test-results", "check-budget")) {
+    for (String script : List.of("run-parts", "part-results.sh", "test-results", "check-budget")) {
       Files.copy(BuildScripts.find(script), tree.resolve("build").resolve(script), COPY_ATTRIBUTES);
     }
     for (String script : List.of("up", "run", "down")) {
       write("e2e/" + script, E2E);
     }
     write("check", CHECK);
-    assertThat(run("chmod +x check e2e/* && git init -q").exit()).isZero();
+    write("build/version", "#!/bin/sh\necho 1.0.0\n");
+    write(PAGE, "## Long tests and scenarios\n\noutdated\n\n## Next\n");
+    assertThat(run("chmod +x check build/version e2e/* && git init -q").exit()).isZero();
     commit("first");
+    startRelease();
   }
 
   @Test
@@ -77,37 +83,52 @@ final class CheckScriptsTest {
             "up --tls Required",
             "run three",
             "down");
-    assertThat(status()).containsPattern("nodes +- +failed: two@RELEASE=r1\n");
+    assertThat(run("build/run-parts record").exit()).isZero();
+    assertThat(status()).containsPattern("nodes +- +- +failed: two@RELEASE=r1\n");
   }
 
   @Test
-  void resumeRunsOnlyWhatHasNotPassedAndALaterPassHidesNoFailure() throws Exception {
+  void aFailureStaysUntilACommitNamesItsCause() throws Exception {
     write("../broken", "SecondIT\n");
-    assertThat(run("build/run-parts resume").exit()).isOne();
+    assertThat(run("build/run-parts resume 90").exit()).isOne();
     assertThat(calls())
         .startsWith("long -Dtest=none,FirstTest -Dit.test=none,SecondIT -Dkey=1")
         .contains("run three");
+    String failure = "units " + shortHash("HEAD^") + " SecondIT@key=1";
+
     write("../broken", "");
+    assertThat(run("build/run-parts part units && build/run-parts record").exit()).isZero();
+    commit("no text\n\nCause: " + failure);
+    assertThat(status()).contains("failed: SecondIT@key=1", "Cause: " + failure, "1 of 2 parts");
+    assertThat(page()).contains("**Passed:** `nodes`.", "**Failed:** `units`.");
+
+    commit("a fix\n\nCause: " + failure + " a race");
+    assertThat(status()).contains("still to run: SecondIT@key=1").doesNotContain("Cause");
     write("../calls", "");
-
-    assertThat(run("build/run-parts resume").exit()).isZero();
-
+    assertThat(run("build/run-parts resume && build/run-parts status").exit()).isZero();
     assertThat(calls()).containsExactly("long -Dtest=none -Dit.test=none,SecondIT -Dkey=1");
-    assertThat(status())
-        .contains("passed after a failure of SecondIT@key=1", "1 of 2 parts passed");
+  }
+
+  @Test
+  void aFailureOutlivesANewStartAndTheRemovalOfItsPart() throws Exception {
+    commit("results\n\nFailed: gone " + shortHash("HEAD") + " GoneTest 1");
+    startRelease();
+
+    assertThat(run("build/run-parts resume 90").output()).contains("2 of 2", "Cause: gone");
     assertThat(run("build/run-parts status").exit()).isOne();
   }
 
   @Test
-  void resumeLeavesAPartThatDoesNotFitForTheNextCall() throws Exception {
-    write("build/parts", "nodes bare one\nunits tests FirstTest SecondIT\n");
-    commit("other parts");
-    assertThat(run("build/run-parts part units").exit()).isZero();
-    write("source", "changed");
-    commit("a change");
+  void resumeRunsWhatFitsAndBeginsWithWhatHasNeverPassed() throws Exception {
+    assertThat(run("build/run-parts part units && build/run-parts record").exit()).isZero();
+    startRelease();
+    write("../calls", "");
 
-    assertThat(run("build/run-parts resume").output()).containsPattern("units +\\w{10} +not run");
-    assertThat(run("build/run-parts resume").output()).contains("2 of 2 parts passed");
+    assertThat(run("build/run-parts resume 39").output())
+        .contains("did not suffice for: nodes (40 min) units (55 min)");
+    assertThat(calls()).isEmpty();
+    assertThat(run("build/run-parts resume 56").output()).contains("2 of 2 parts");
+    assertThat(calls()).startsWith("up --tls Required");
   }
 
   @Test
@@ -115,39 +136,82 @@ final class CheckScriptsTest {
     write("../crashed", "FirstTest\n");
 
     assertThat(run("build/run-parts part units").exit()).isOne();
+    assertThat(run("build/run-parts record").exit()).isZero();
     assertThat(status()).contains("failed: FirstTest\n");
   }
 
   @Test
-  void aPassOutlivesChangesOfTheManualOnly() throws Exception {
-    assertThat(run("build/run-parts resume").exit()).isZero();
-    write("docs/page.md", "text");
-    commit("the manual");
-    assertThat(run("build/run-parts status").exit()).isZero();
-
+  void aPassCountsInAFreshCloneUntilACommitAsksForARetest() throws Exception {
+    String tested = shortHash("HEAD");
+    assertThat(run("build/run-parts resume 90").exit()).isZero();
     write("source", "changed");
     commit("a change");
-    assertThat(status()).containsPattern("nodes +\\w{10} +not run").contains("0 of 2");
+
+    Result clone = run("git clone -q . ../clone && ../clone/build/run-parts status");
+    assertThat(clone).isEqualTo(new Result(0, status()));
+    assertThat(clone.output())
+        .containsPattern("nodes +" + tested + " +1 +passed\n")
+        .contains(" a change\nthe commits above came after the pass on " + tested);
+    assertThat(page())
+        .contains("2 of the 2", "**Passed:** `units`, `nodes`.\n\n## Next\n")
+        .doesNotContain("outdated");
+
+    commit("a fix\n\nRetest: nodes typo");
+    assertThat(status()).containsPattern("nodes +- +- +still to run").contains("1 of 2", "'typo'");
+    assertThat(run("build/run-parts record").exit()).isZero();
+    assertThat(page()).contains("**Still to run:** `nodes`.");
+  }
+
+  @Test
+  void aPassCountsOnlyBetweenTheStartAndTheHead() throws Exception {
+    String before = shortHash("HEAD");
+    commit("the last feature");
+    startRelease();
+    commit("dropped");
+    String dropped = shortHash("HEAD");
+    assertThat(run("git reset -q --hard HEAD^").exit()).isZero();
+
+    commit("results\n\nTested: nodes " + before + "\nTested: units " + dropped);
+    assertThat(status()).contains("0 of 2 parts");
+
+    write("build/version", "#!/bin/sh\necho 2.0.0\n");
+    commit("the next version");
+    assertThat(status()).contains("version 2.0.0 has no starting commit");
+    assertThat(run("build/run-parts resume").exit()).isEqualTo(2);
   }
 
   @Test
   void uncommittedChangesAndOptionsRecordNothing() throws Exception {
     assertThat(run("build/run-parts part units -Dseeds=1").output())
         .contains("no result will be recorded");
+    assertThat(run("KURVE_E2E_NODES=6 build/run-parts part nodes").exit()).isZero();
     write("source", "changed");
     assertThat(run("build/run-parts part nodes").exit()).isZero();
     assertThat(run("build/run-parts resume").exit()).isEqualTo(2);
 
-    assertThat(folder.resolve("cache/kurve/part-results")).doesNotExist();
+    assertThat(run("build/run-parts record").exit()).isZero();
+    assertThat(run("git log").output()).doesNotContain("Tested:");
   }
 
   @Test
-  void aTrailerCarriesAPassToOtherClones() throws Exception {
-    commit("results\n\nTested: nodes $(git rev-parse HEAD)");
+  void recordLeavesOtherChangesUncommitted() throws Exception {
+    assertThat(run("build/run-parts part nodes").exit()).isZero();
+    assertThat(status()).contains("0 of 2 parts", "run ./check record");
+    write("source", "changed");
 
-    assertThat(status())
-        .containsPattern("nodes +\\w{10} +passed\n")
-        .containsPattern("units +- +not run");
+    assertThat(run("git add source && build/run-parts record").exit()).isZero();
+
+    assertThat(status()).contains("1 of 2 parts").doesNotContain("./check record");
+    assertThat(run("git status --porcelain").output()).isEqualTo("A  source\n");
+  }
+
+  @Test
+  void aPartMayHaveItsOwnLimit() throws Exception {
+    write("build/parts", "units tests FirstTest\nnodes Required,ordinary,150min one\n");
+
+    assertThat(run("build/run-parts limits").output()).isEqualTo("units 40\nnodes 150\n");
+    assertThat(run("build/run-parts part nodes").exit()).isZero();
+    assertThat(calls()).containsExactly("up --tls Required --ordinary", "run one", "down");
   }
 
   @Test
@@ -175,16 +239,24 @@ final class CheckScriptsTest {
     return run("build/run-parts status").output();
   }
 
+  private String page() throws IOException {
+    return Files.readString(tree.resolve(PAGE));
+  }
+
+  private String shortHash(String revision) throws Exception {
+    return run("git rev-parse --short=10 " + revision).output().strip();
+  }
+
+  private void startRelease() throws Exception {
+    commit("a release\n\nRelease-Start: 1.0.0 " + shortHash("HEAD"));
+  }
+
   private List<String> calls() throws IOException {
     return Files.readAllLines(folder.resolve("calls"));
   }
 
   private void commit(String message) throws Exception {
-    Result result =
-        run(
-            "git add . && git -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m \""
-                + message
-                + "\"");
+    Result result = run("git add . && git commit -q --allow-empty -m \"" + message + "\"");
     assertThat(result.exit()).as(result.output()).isZero();
   }
 
@@ -197,9 +269,8 @@ final class CheckScriptsTest {
   private Result run(String script) throws Exception {
     ProcessBuilder builder =
         new ProcessBuilder("bash", "-c", script).directory(tree.toFile()).redirectErrorStream(true);
-    builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
-    builder.environment().put("GIT_CONFIG_GLOBAL", "/dev/null");
-    builder.environment().put("XDG_CACHE_HOME", folder.resolve("cache").toString());
+    builder.environment().keySet().removeIf(name -> name.matches("(GIT|KURVE)_.*"));
+    builder.environment().put("GIT_CONFIG_GLOBAL", folder.resolve("gitconfig").toString());
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     return new Result(process.waitFor(), output);

@@ -109,7 +109,7 @@ final class PartsTest {
                 .map(word -> word.split("@", 2))
                 .map(member ->
                     new Member(
-                        words.get(1).replaceFirst(",(ordinary|ipv6)$", ""),
+                        words.get(1).replaceFirst("(,ordinary|,ipv6)?(,\\d+min)?$", ""),
                         member[0],
                         member.length == 2 ? member[1] : "")))
         .toList();
