@@ -5,27 +5,42 @@
 #   Failed: PART COMMIT MEMBER SECONDS
 #   Cause: PART COMMIT MEMBER TEXT       explains that failure; the member must pass on this commit or later
 #   Retest: PART...                      these parts must pass on this commit or later
+#   Retest: WRONG=PART                   corrects a name in an earlier commit
 
 page=docs/reference/tested.md
 page_heading='## Long tests and scenarios'
 # Trailers that the next `./check record` commits.
-new_results=$(git rev-parse --git-path kurve-part-results 2>/dev/null || true)
+new_results=$(git rev-parse --git-common-dir 2>/dev/null || true)/kurve-part-results
 
-# Each commit's trailers, the oldest first, after a line "commit HASH".
+# Each commit's trailers, the oldest first, after a line "commit: HASH". Git's own parser would drop a trailer that is
+# beside prose or in a squashed message, and with it a failure.
 committed_trailers() {
-  git log --reverse --topo-order --extended-regexp --grep '^(Release-Start|Tested|Failed|Cause|Retest): ' \
-    --format='commit %H%n%(trailers:only,unfold)'
+  local keys='Release-Start|Tested|Failed|Cause|Retest'
+  git log --reverse --topo-order --extended-regexp --grep "^ *($keys): " --format='commit: %H%n%w(0,1,1)%B' |
+    sed -nE "/^commit: /p; s/^ +(($keys): )/\1/p"
+}
+
+# retest PART|WRONG=PART COMMIT
+retest() {
+  local part=${1#*=} wrong=${1%%=*}/ at=$2
+  if [[ $1 == *=* ]]; then
+    at=${unknown_parts[$wrong]:-$2}
+    unknown_parts[$wrong]=
+  fi
+  required[$part/]+=" $at"
+  [[ " ${names[*]} " == *" $part "* ]] || unknown_parts[$part/]=$at
 }
 
 # Reads such lines. The keys of passes and required are PART/MEMBER, or PART/ for all members.
 load_results() {
-  local key first second third rest at='' name
-  declare -gA passes=() required=() seconds_of=() causes=() ancestry=()
-  start='' recorded_failures=() unknown_parts=()
+  local key first second third rest at='' name words recorded_failures=()
+  declare -gA passes=() required=() seconds_of=() causes=() ancestry=() unknown_parts=()
+  start=''
   version=$(build/version)
   while read -r key first second third rest; do
+    [[ $key == commit: || $key == Retest: || $second =~ ^[0-9a-f]{7,40}$ ]] || continue
     case $key in
-      commit) at=$first ;;
+      commit:) at=$first ;;
       Release-Start:) [ "$first" != "$version" ] || start=$second unknown_parts=() ;;
       Tested:)
         passes[$first/$third]="$second ${passes[$first/$third]:-}"
@@ -33,18 +48,17 @@ load_results() {
         ;;
       Failed:) recorded_failures+=("$first $second $third") ;;
       Cause:)
-        [ -n "$rest" ] || continue
+        [[ -n $rest && $rest != TEXT ]] || continue
         causes["$first ${second:0:7} $third"]=$at
         required[$first/$third]+=" $at"
         ;;
       Retest:)
-        for name in ${first//,/ } ${second//,/ } ${third//,/ } ${rest//,/ }; do
-          required[$name/]+=" $at"
-          [ -n "${members_of[$name]:-}" ] || unknown_parts+=("${at:0:10} $name")
-        done
+        IFS=', ' read -ra words <<<"$first $second $third $rest"
+        for name in "${words[@]}"; do retest "$name" "$at"; done
         ;;
     esac
   done
+  [ -z "$start" ] || contains HEAD "$start" || start=
   unexplained=()
   for rest in "${recorded_failures[@]}"; do
     read -r first second third <<<"$rest"
@@ -111,7 +125,7 @@ print_later_commits() {
 
 # Succeeds if every part has passed for this release, and every failure has a cause.
 status() {
-  local name state later commit entry good=0
+  local name state later commit good=0 problems=()
   local -A parts_on=()
   load_results < <(committed_trailers)
   printf '%-22s %-11s %-14s %s\n' PART PASSED-ON LATER-COMMITS RESULT
@@ -141,16 +155,25 @@ status() {
     printf '  Cause: %s TEXT\n' "${unexplained[@]}" | uniq
   fi
   echo
-  for entry in "${unknown_parts[@]}"; do say "warning: commit ${entry% *} asks to retest '${entry#* }', which is not in build/parts"; done
-  [ ! -s "$new_results" ] || say "some results are not committed, and do not count yet — run ./check record"
+  for name in "${!unknown_parts[@]}"; do
+    commit=${unknown_parts[$name]}
+    [ -z "$commit" ] || problems+=("commit ${commit:0:10} asks to retest '${name%/}', which is no part — commit the trailer 'Retest: ${name%/}=PART'")
+  done
+  [ "$(git rev-parse --is-shallow-repository)" = false ] || problems+=("this clone lacks part of the results — run git fetch --unshallow")
+  if grep -qs ^Failed: "$new_results"; then
+    problems+=("a failure is not committed — run ./check record")
+  elif [ -s "$new_results" ]; then
+    say "some passes are not committed, and do not count yet — run ./check record"
+  elif [ "$(updated_page)" != "$(<$page)" ]; then
+    say "$page is out of date — run ./check record"
+  fi
+  for name in "${problems[@]}"; do say "$name"; done
   if [ -n "$start" ]; then
     echo "$good of ${#names[@]} parts have passed for $version, on $start or later"
-  elif [ "$(git rev-parse --is-shallow-repository)" = true ]; then
-    echo "this clone lacks the history with the results — run git fetch --unshallow"
   else
-    echo "version $version has no starting commit — add the trailer 'Release-Start: $version COMMIT' to a commit"
+    echo "version $version has no starting commit in this history — add the trailer 'Release-Start: $version COMMIT' to a commit"
   fi
-  [ $good = ${#names[@]} ] && [ ${#unexplained[@]} = 0 ]
+  [ $good = ${#names[@]} ] && [ $((${#unexplained[@]} + ${#problems[@]})) = 0 ]
 }
 
 # list_item LABEL NAME...
@@ -173,33 +196,34 @@ page_section() {
   list_item "Still to run" "${waiting[@]}"
 }
 
-write_page() {
-  local text
-  grep -qxF "$page_heading" $page || refuse "$page lacks the heading '$page_heading' — restore it"
-  text=$(SECTION=$(page_section) awk -v heading="$page_heading" '
+updated_page() {
+  SECTION=$(page_section) awk -v heading="$page_heading" '
     /^## / { replaced = 0 }
     !replaced { print }
-    $0 == heading { replaced = 1; print "\n" ENVIRON["SECTION"] "\n" }' $page)
-  printf '%s\n' "$text" >$page
+    $0 == heading { replaced = 1; print "\n" ENVIRON["SECTION"] "\n" }' $page
 }
 
 # Commits the new results, and the page that shows them. Other changes stay as they are.
 record() {
-  local parts subject="Update the list of the parts that have passed"
+  local parts results text subject="Update the list of the parts that have passed"
   [ -z "$(git status --porcelain -- $page)" ] || refuse "$page has uncommitted changes — commit them, and run ./check record"
+  grep -qxF "$page_heading" $page || refuse "$page lacks the heading '$page_heading' — restore it"
   touch "$new_results"
-  load_results < <(committed_trailers && cat "$new_results")
-  write_page
-  mapfile -t parts < <(awk '!seen[$2]++ { print $2 }' "$new_results")
+  results=$(<"$new_results")
+  load_results < <(committed_trailers && echo "$results")
+  text=$(updated_page)
+  echo "$text" >$page
+  mapfile -t parts < <(awk 'NF && !seen[$2]++ { print $2 }' <<<"$results")
   case ${#parts[@]} in
     0) ! git diff --quiet -- $page || return 0 ;;
     1) subject="Record the results of the part ${parts[0]}" ;;
     *) subject="Record the results of ${#parts[@]} parts" ;;
   esac
-  if ! { printf '%s\n\n' "$subject" && cat "$new_results"; } | git commit --quiet --allow-empty --only --file - -- $page; then
+  if ! printf '%s\n\n%s\n' "$subject" "$results" | git commit --quiet --allow-empty --only --file - -- $page; then
     git checkout --quiet HEAD -- $page
     refuse "the results could not be committed — correct the error above, and run ./check record"
   fi
-  rm "$new_results"
+  # A part that runs in another worktree may have added results.
+  [ -z "$results" ] || sed -i "1,$(wc -l <<<"$results")d" "$new_results"
   say "committed: $(git log -1 --format='%h %s')"
 }

@@ -98,7 +98,7 @@ final class CheckScriptsTest {
 
     write("../broken", "");
     assertThat(run("build/run-parts part units && build/run-parts record").exit()).isZero();
-    commit("no text\n\nCause: " + failure);
+    commit("no text\n\nCause: " + failure + " TEXT");
     assertThat(status()).contains("failed: SecondIT@key=1", "Cause: " + failure, "1 of 2 parts");
     assertThat(page()).contains("**Passed:** `nodes`.", "**Failed:** `units`.");
 
@@ -152,12 +152,19 @@ final class CheckScriptsTest {
     assertThat(clone.output())
         .containsPattern("nodes +" + tested + " +1 +passed\n")
         .contains(" a change\nthe commits above came after the pass on " + tested);
+    assertThat(run("git clone -q --depth 3 file://$PWD ../top && ../top/build/run-parts status"))
+        .matches(top -> top.exit() == 1 && top.output().contains("--unshallow"));
     assertThat(page())
         .contains("2 of the 2", "**Passed:** `units`, `nodes`.\n\n## Next\n")
         .doesNotContain("outdated");
 
-    commit("a fix\n\nRetest: nodes typo");
-    assertThat(status()).containsPattern("nodes +- +- +still to run").contains("1 of 2", "'typo'");
+    commit("a fix\n\nRetest: nodse\nProse below a trailer.");
+    assertThat(run("build/run-parts status").exit()).isOne();
+    commit("a correction\n\nRetest: nodse=nodes");
+    assertThat(status())
+        .containsPattern("nodes +- +- +still to run")
+        .contains("1 of 2", "out of date")
+        .doesNotContain("nodse");
     assertThat(run("build/run-parts record").exit()).isZero();
     assertThat(page()).contains("**Still to run:** `nodes`.");
   }
@@ -191,6 +198,29 @@ final class CheckScriptsTest {
 
     assertThat(run("build/run-parts record").exit()).isZero();
     assertThat(run("git log").output()).doesNotContain("Tested:");
+  }
+
+  @Test
+  void aFailureCountsBeforeItIsCommittedAndAlthoughTheTestLeftAFile() throws Exception {
+    write("e2e/run", "#!/bin/sh\n[ ! -e ../broken ] || ! touch stray\n");
+    commit("a scenario that leaves a file");
+    assertThat(run("build/run-parts resume 90").exit()).isZero();
+    write("../broken", "");
+
+    assertThat(run("build/run-parts part nodes").exit()).isOne();
+
+    assertThat(run("build/run-parts status").exit()).isOne();
+    assertThat(run("build/run-parts record && build/run-parts status").output())
+        .contains("failed: one two@RELEASE=r1 three");
+  }
+
+  @Test
+  void resumeCommitsItsResultsWhenItMustStop() throws Exception {
+    Files.createDirectory(tree.resolve("e2e/.run"));
+
+    assertThat(run("build/run-parts resume 90").exit()).isEqualTo(2);
+
+    assertThat(status()).contains("1 of 2 parts");
   }
 
   @Test
