@@ -34,8 +34,12 @@ public final class Kurve {
     String[] rest =
         arguments.length == 0 ? arguments : Arrays.copyOfRange(arguments, 1, arguments.length);
     switch (role) {
-      case "mds", "chunkserver", "metaserver", "volume-host", "disk-agent", "csi", "operator" ->
-          GrpcLogs.intoTheLog();
+      case "mds", "chunkserver", "metaserver", "volume-host", "disk-agent", "csi", "operator" -> {
+        GrpcLogs.intoTheLog();
+        if (!List.of(rest).contains("--help")) {
+          HeapCollector.start();
+        }
+      }
       default -> GrpcLogs.onlyFaults();
     }
     FolderWatch.begin(role);
