@@ -1,4 +1,5 @@
-# Compares each measure's median in the first and in the last quarter of a run, and fails above 10 % of growth.
+# Compares the first and the last quarter of a run, and fails if a measure's median and minimum have both grown by more than 10 %.
+# Pools of threads and buffers come and go, which moves a median. A leak also raises the minimum.
 # Input, sorted by value: SECOND VALUE MEASURE. The variable duration has the run's seconds.
 {
   measure = $0
@@ -18,8 +19,9 @@ END {
   for (measure in measures) {
     before = median(first, measure, first_count[measure])
     after = median(last, measure, last_count[measure])
-    grew = after > before * 1.1
-    printf "%s: %d, then %d%s\n", measure, before, after, grew ? ", which is MORE THAN 10 % HIGHER" : ""
+    grew = after > before * 1.1 && last[measure, 1] > first[measure, 1] * 1.1
+    printf "%s: %d (at least %d), then %d (at least %d)%s\n", measure, before, first[measure, 1], after, last[measure, 1],
+      grew ? ", which is MORE THAN 10 % HIGHER" : ""
     if (grew) failed = 1
   }
   exit failed || !last_samples
