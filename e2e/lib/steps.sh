@@ -49,6 +49,7 @@ kurve() {
   system exec "$pod" --container kurve -- kurve "$@"
 }
 
+# The MDS that has most recently logged its election.
 mds_leader() {
   local pod
   for pod in kurve-mds-{0,1,2}; do system logs $pod | sed -n "/elected in/s/ .*/ $pod/p"; done | sort | tail -1 | cut -d' ' -f2
