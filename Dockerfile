@@ -1,7 +1,7 @@
 # The one image of Kurve: every server, the operator, the CSI driver, etcd, the command line.
 # `docker build .` needs only this source tree. build/image builds it without a registry.
 # The tests' stand-ins in build/stand-ins.sh imitate these images.
-ARG MAVEN_IMAGE=maven:3.9-eclipse-temurin-25
+ARG MAVEN_IMAGE=maven:3.10-eclipse-temurin-25
 ARG JDK_IMAGE=eclipse-temurin:25-jdk
 ARG BASE_IMAGE=debian:12-slim
 # etcd upgrades one minor version at a time (ADR 068). The go.mod in build/etcd and in build/etcd-3.5 has the same version.

@@ -543,7 +543,7 @@
                   <message>Kurve builds with JDK 25 or newer: point JAVA_HOME at one (./check finds it for you).</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <banDuplicatePomDependencyVersions />
                 <requireUpperBoundDeps />

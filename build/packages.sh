@@ -1,9 +1,12 @@
 # shellcheck shell=bash
 # Installs missing programs: with apt if the caller is root and apt has them, or else from conda-forge.
+# Maven comes from Maven Central.
 
 # shellcheck source=build/find-jdk.sh
 . "$(dirname "${BASH_SOURCE[0]}")/find-jdk.sh"
 case ":$PATH:" in *":$kurve_tools/bin:"*) ;; *) export PATH=$PATH:$kurve_tools/bin ;; esac
+# shellcheck source=build/install-maven.sh
+. "$(dirname "${BASH_SOURCE[0]}")/install-maven.sh"
 
 # The PROGRAM:PACKAGE of a JDK that find_jdk accepts.
 jdk_package=jdk:openjdk-25-jdk-headless
@@ -18,11 +21,17 @@ need_packages() {
 
 # The same, but on failure sets install_problem and install_remedy and returns 1.
 install_missing() {
-  local pair missing=() from_apt=() remaining=()
-  for pair; do is_installed "$pair" || missing+=("$pair"); done
-  [ ${#missing[@]} != 0 ] || return 0
+  local pair missing=() from_apt=() remaining=() needs_maven=
+  for pair; do
+    if is_installed "$pair"; then continue; fi
+    if [ "$pair" = mvn:maven ]; then needs_maven=yes; else missing+=("$pair"); fi
+  done
+  if [ -n "$needs_maven" ] && ! is_installed curl:curl; then
+    missing+=(curl:curl)
+    is_installed /etc/ssl/certs/ca-certificates.crt || missing+=(/etc/ssl/certs/ca-certificates.crt:ca-certificates)
+  fi
 
-  if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+  if [ ${#missing[@]} != 0 ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     apt-get update -qq >&2 || echo "${0##*/}: continuing with apt's old package lists" >&2
     for pair in "${missing[@]}"; do
       if apt_has "${pair##*:}"; then from_apt+=("${pair##*:}"); fi
@@ -32,6 +41,9 @@ install_missing() {
   for pair in "${missing[@]}"; do
     [[ " ${from_apt[*]} " == *" ${pair##*:} "* ]] || conda_install "$pair" || remaining+=("${pair##*:}")
   done
+  # Last, because only a JDK can tell the version of the machine's Maven.
+  [ -z "$needs_maven" ] || has_maven || download_maven || remaining+=(maven)
+  hash -r
   [ ${#remaining[@]} != 0 ] || return 0
 
   install_problem="missing packages: ${remaining[*]}"
@@ -42,6 +54,8 @@ install_missing() {
 is_installed() {
   if [ "$1" = "$jdk_package" ]; then
     find_jdk >/dev/null 2>&1
+  elif [ "$1" = mvn:maven ]; then
+    has_maven
   elif [[ $1 == /* ]]; then
     [ -e "${1%%:*}" ]
   else
@@ -63,8 +77,6 @@ apt_install() {
 conda_spec() {
   case "$1" in
     "${jdk_package#*:}") echo openjdk=25 ;;
-    # Maven's only dependency is another JDK.
-    maven) echo --no-deps maven=3.9 ;;
     kubernetes-helm) echo kubernetes-helm=4.2.0 ;;
     actionlint) echo actionlint=1.7.12 ;;
     cue) echo cue=0.16.1 ;;
@@ -85,11 +97,10 @@ conda_install() (
   client=$(conda_client) && spec=$(conda_spec "${1##*:}") && mkdir -p "$kurve_tools/bin" || exit 1
   exec 7>"$kurve_tools/lock" && flock 7 || exit 1
   if [ ! -d "$prefix" ] || [ -e "$prefix.partial" ]; then
-    echo "${0##*/}: installing ${spec##* } from conda-forge into $prefix" >&2
+    echo "${0##*/}: installing $spec from conda-forge into $prefix" >&2
     : >"$prefix.partial"
     rm -rf "$prefix"
-    # shellcheck disable=SC2086 # one argument a word
-    if ! "$client" create -y -q -p "$prefix" --override-channels -c conda-forge $spec </dev/null >&2; then
+    if ! "$client" create -y -q -p "$prefix" --override-channels -c conda-forge "$spec" </dev/null >&2; then
       rm -rf "$prefix"
     fi
     rm "$prefix.partial"
@@ -106,12 +117,16 @@ install_command() {
   [ "$(id -u)" = 0 ] || sudo='sudo '
   client=$(conda_client) || client=
   for package; do
+    if [ "$package" = maven ]; then
+      steps+=" && $(maven_command)"
+      continue
+    fi
     if apt_has "$package" || ! spec=$(conda_spec "$package"); then
       names+=" $package"
       continue
     fi
     if [ -z "$client" ]; then
-      command -v curl >/dev/null || names+=" curl ca-certificates"
+      command -v curl >/dev/null || [[ " $* " == *" curl "* ]] || names+=" curl ca-certificates"
       steps+=" && curl -fsSL https://micro.mamba.pm/install.sh | bash"
       client=~/.local/bin/micromamba
     fi

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # install-maven.sh sets maven_version
 # Stand-ins for the Dockerfile's base images, for machines without a registry (ADR 217). Sourced by build/image.
 #
 # A stand-in copies what a Dockerfile can notice of the real image: paths, variables, user, shell, entry point, and
@@ -7,7 +7,6 @@
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kurve
 staged=$cache/staged.tar
 system_path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-maven_version=3.9.16
 
 # In a mount namespace of its own: what it mounts goes when it ends, however it ends.
 builder() {
@@ -133,4 +132,4 @@ runtime_stand_ins() {
 }
 
 # maven_stand_in JDK
-maven_stand_in() { stand_in MAVEN_IMAGE maven:3.9-eclipse-temurin-25 "$(<"$1/release")" make_maven "$1"; }
+maven_stand_in() { stand_in MAVEN_IMAGE maven:3.10-eclipse-temurin-25 "$maven_version $(<"$1/release")" make_maven "$1"; }

@@ -5,8 +5,8 @@
 #   simulated   kubelets and disk agents (SimulatedNodes); chunkservers and volume hosts (SimulatedDisks)
 # The real programs are plain processes, with the arguments and the service accounts of the chart's pods.
 
-# shellcheck source=build/find-jdk.sh
-. "$root/build/find-jdk.sh"
+# shellcheck source=build/packages.sh
+. "$root/build/packages.sh"
 JAVA_HOME=$(find_jdk)
 export JAVA_HOME
 

@@ -6,13 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** build/packages.sh without a JDK and Maven. Scripts stand in for the package managers. */
+/**
+ * build/packages.sh without a JDK and Maven. Scripts stand in for the package managers and curl.
+ */
 final class InstallPackagesTest {
   private static final String INSTALL =
       ". ./packages.sh; need_packages \"$jdk_package\" mvn:maven; find_jdk; command -v mvn";
@@ -21,16 +26,12 @@ final class InstallPackagesTest {
 
   private record Result(int exit, List<String> out, String err) {}
 
-  /** As on Debian 12, apt has Maven but no JDK 25. */
+  /** As on Debian 12, apt has curl but no JDK 25. */
   @BeforeEach
-  void freshMachine() throws IOException {
-    for (String script : List.of("packages.sh", "find-jdk.sh")) {
-      String text = Files.readString(Path.of("../build", script));
-      Files.writeString(home.resolve(script), text.replace("/usr/lib/jvm/*", ""));
-    }
+  void freshMachine() throws Exception {
     Path bin = Files.createDirectory(home.resolve("bin"));
     for (String name :
-        List.of("sed", "head", "dirname", "readlink", "mkdir", "rm", "ln", "flock")) {
+        "sed head dirname readlink mkdir rm ln mv flock sort tar sha512sum".split(" ", -1)) {
       program(name, "PATH=/usr/bin:/bin; exec " + name + " \"$@\"");
     }
     program("installed", "echo 'openjdk version \"25.0.2\"'");
@@ -42,32 +43,74 @@ final class InstallPackagesTest {
           *openjdk*) exit 100 ;;
           *--no-remove*containerd) exit 100 ;;
           *containerd) : >'%1$s/docker-removed' ;;
-          "install -y "*maven) ln '%1$s/installed' '%1$s/mvn' ;;
+          "install -y "*curl*) ln '%1$s/download' '%1$s/curl' ;;
         esac
         """
             .formatted(bin));
+    program(
+        "download",
+        """
+        PATH=/usr/bin:/bin
+        for word; do [ "$last" != -o ] || exec >"$word"; last=$word; done
+        cat "$HOME/maven.tar.gz"
+        """);
+    String checksum = packMaven();
+    for (String script : List.of("packages.sh", "find-jdk.sh", "install-maven.sh")) {
+      String text =
+          Files.readString(Path.of("../build", script))
+              .replace("/usr/lib/jvm/*", "")
+              .replaceAll("(?m)^maven_version=.*", "maven_version=3.10.3")
+              .replaceAll("(?m)^maven_sha512=.*", "maven_sha512=" + checksum);
+      Files.writeString(home.resolve(script), text);
+    }
   }
 
   @Test
-  void rootGetsWhatAptHasFromAptAndTheRestFromCondaForge() throws Exception {
+  void rootGetsWhatAptHasFromAptAndTheRestFromElsewhere() throws Exception {
     program("id", "echo 0");
     micromamba();
 
-    assertThat(bash(INSTALL).out()).containsExactly(jdk(), home + "/bin/mvn");
+    assertThat(bash(INSTALL + "; command -v curl").out())
+        .containsExactly(jdk(), maven(), home + "/bin/curl");
   }
 
   @Test
-  void anotherUserGetsBothFromCondaForgeOnce() throws Exception {
+  void anotherUserGetsBothOnce() throws Exception {
     micromamba();
-    List<String> installed = List.of(jdk(), tools() + "/bin/mvn");
+    curl();
+    List<String> installed = List.of(jdk(), maven());
 
     assertThat(bash(INSTALL).out()).isEqualTo(installed);
     assertThat(bash(INSTALL)).isEqualTo(new Result(0, installed, ""));
   }
 
+  @ParameterizedTest
+  @CsvSource({"3.8.7, false", "3.9.16, false", "3.10.0, true", "4.0.0-rc-4, true"})
+  void theMachinesMavenIsUsedUnlessItIsTooOld(String version, boolean used) throws Exception {
+    micromamba();
+    curl();
+    program("mvn", "echo 'Apache Maven " + version + " (abc)'");
+
+    assertThat(bash(INSTALL).out()).containsExactly(jdk(), used ? home + "/bin/mvn" : maven());
+  }
+
+  @Test
+  void aMavenWithAnotherChecksumIsNotInstalled() throws Exception {
+    micromamba();
+    curl();
+    Files.write(home.resolve("maven.tar.gz"), new byte[1], StandardOpenOption.APPEND);
+
+    Result refused = bash(INSTALL);
+
+    assertThat(refused.exit()).isEqualTo(9);
+    assertThat(refused.err()).contains("has the wrong checksum");
+    assertThat(Path.of(maven())).doesNotExist();
+  }
+
   @Test
   void anInterruptedInstallationIsRepeated() throws Exception {
     micromamba();
+    curl();
     assertThat(bash(INSTALL).exit()).isZero();
     Files.createFile(tools().resolve("openjdk-25-jdk-headless.partial"));
 
@@ -83,7 +126,8 @@ final class InstallPackagesTest {
 
     assertThat(refused.exit()).isEqualTo(9);
     assertThat(refused.err().lines()).hasSize(1);
-    assertThat(refused.err()).contains("sudo apt-get install", " maven", "conda-forge openjdk=25");
+    assertThat(refused.err())
+        .contains("sudo apt-get install", "apache-maven", "conda-forge openjdk=25");
   }
 
   @Test
@@ -95,7 +139,7 @@ final class InstallPackagesTest {
 
     assertThat(bash(refusal.substring(refusal.indexOf("sudo "))).exit()).isZero();
 
-    assertThat(bash(INSTALL)).isEqualTo(new Result(0, List.of(jdk(), home + "/bin/mvn"), ""));
+    assertThat(bash(INSTALL)).isEqualTo(new Result(0, List.of(jdk(), maven()), ""));
   }
 
   @Test
@@ -124,17 +168,30 @@ final class InstallPackagesTest {
     return tools() + "/openjdk-25-jdk-headless/lib/jvm";
   }
 
+  private String maven() {
+    return home + "/my cache/kurve/apache-maven-3.10.3/bin/mvn";
+  }
+
+  /** Returns the archive's checksum. */
+  private String packMaven() throws Exception {
+    program("packed", "echo 'Apache Maven 3.10.3'");
+    String pack =
+        "tar -C bin --transform 's|packed|apache-maven-3.10.3/bin/mvn|' -czf maven.tar.gz packed";
+    return bash(pack + "; sha512sum <maven.tar.gz").out().getFirst().substring(0, 128);
+  }
+
+  private void curl() throws IOException {
+    Files.createLink(home.resolve("bin/curl"), home.resolve("bin/download"));
+  }
+
   private void micromamba() throws IOException {
     program(
         "micromamba",
         """
         until [ "$1" = -p ]; do shift; done
-        case "$*" in
-          *openjdk=25) bin=$2/lib/jvm/bin programs="java javac" ;;
-          *) bin=$2/bin programs=mvn ;;
-        esac
-        mkdir -p "$bin"
-        for name in $programs; do ln "$HOME/bin/installed" "$bin/$name"; done
+        case "$*" in *openjdk=25) ;; *) exit 1 ;; esac
+        mkdir -p "$2/lib/jvm/bin"
+        for name in java javac; do ln "$HOME/bin/installed" "$2/lib/jvm/bin/$name"; done
         """);
   }
 

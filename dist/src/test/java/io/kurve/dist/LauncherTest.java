@@ -50,6 +50,7 @@ final class LauncherTest {
         List.of(
             "build/find-jdk.sh",
             "build/packages.sh",
+            "build/install-maven.sh",
             "build/launch.sh",
             "dist/src/image/kurve-flags")) {
       Files.copy(ROOT.resolve(script), folder.resolve(script));
@@ -97,6 +98,12 @@ final class LauncherTest {
             .replace("LOAD", load));
   }
 
+  private void maven(String build) throws IOException {
+    program(
+        folder.resolve("mvn"),
+        "case \"$*\" in *--version) echo 'Apache Maven 3.10.0'; exit ;; esac\n" + build);
+  }
+
   private static void program(Path file, String body) throws IOException {
     Files.writeString(file, "#!/bin/sh\n" + body + "\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -114,6 +121,7 @@ final class LauncherTest {
             .redirectError(folder.resolve("err").toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));
     builder.environment().put("JAVA_HOME", folder.resolve("jdk").toString());
+    builder.environment().put("XDG_CACHE_HOME", folder.resolve("cache").toString());
     builder.environment().merge("PATH", folder + ":", (path, first) -> first + path);
     builder.environment().putAll(variables);
     return builder.start();
@@ -245,7 +253,7 @@ final class LauncherTest {
   @Test
   void aBuildThatFailsIsNamedWithoutColours() throws Exception {
     Files.setLastModifiedTime(folder.resolve("pom.xml"), FileTime.from(Instant.now()));
-    program(folder.resolve("mvn"), "printf '\\033[1;31mno room\\033[0m\\n\\033[0m'; exit 1");
+    maven("printf '\\033[1;31mno room\\033[0m\\n\\033[0m'; exit 1");
     Ended failed = run("volume", "list", "-o", "json");
     assertThat(failed.exit()).isEqualTo(1);
     assertThat(failed.err())
@@ -258,7 +266,7 @@ final class LauncherTest {
   @Test
   void theBuildRunsTheLintersOnlyWhereCheckReusesItsClasses() throws Exception {
     Files.setLastModifiedTime(folder.resolve("pom.xml"), FileTime.from(Instant.now()));
-    program(folder.resolve("mvn"), "echo \"$*\"; exit 1");
+    maven("echo \"$*\"; exit 1");
     assertThat(run().err()).contains("-Dkurve.lint.skip");
 
     Files.createFile(Files.createDirectories(folder.resolve("target")).resolve("linted"));

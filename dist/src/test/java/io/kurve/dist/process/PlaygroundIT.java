@@ -55,7 +55,12 @@ final class PlaygroundIT {
     Path clone = folder.resolve("clone");
     Files.createDirectories(clone.resolve("build"));
     for (String file :
-        List.of("kurve", "build/find-jdk.sh", "build/packages.sh", "build/launch.sh")) {
+        List.of(
+            "kurve",
+            "build/find-jdk.sh",
+            "build/packages.sh",
+            "build/install-maven.sh",
+            "build/launch.sh")) {
       Files.copy(Shell.ROOT.resolve(file), clone.resolve(file));
     }
     assertRefused(Shell.run(clone + "/kurve", "playground", "--dir", other.toString()));
