@@ -5,8 +5,8 @@ ARG MAVEN_IMAGE=maven:3.10-eclipse-temurin-25
 ARG JDK_IMAGE=eclipse-temurin:25-jdk
 ARG BASE_IMAGE=debian:12-slim
 # etcd upgrades one minor version at a time (ADR 068). The go.mod in build/etcd and in build/etcd-3.5 has the same version.
-ARG ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.6.17
-ARG PREVIOUS_ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.5.36
+ARG ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.6.18
+ARG PREVIOUS_ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.5.37
 
 FROM ${MAVEN_IMAGE} AS jars
 WORKDIR /src
