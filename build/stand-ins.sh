@@ -108,7 +108,7 @@ make_etcd() {
   local programs
   programs=$cache/etcd-$(cat "$1"/go.{mod,sum} | cksum | cut -d' ' -f1)
   if [ ! -e "$programs/etcd" ]; then
-    command -v go >/dev/null || { echo "image: there is no Go to build etcd with — install 1.26 or newer" >&2; exit 9; }
+    command -v go >/dev/null || { echo "image: there is no Go to build etcd with — install 1.27 or newer" >&2; exit 9; }
     echo "image: building ${1##*/}; once, and that takes minutes" >&2
     CGO_ENABLED=0 go -C "$1" build -buildvcs=false -trimpath -ldflags '-s -w' -o "$programs/" tool
     mv "$programs/server" "$programs/etcd"

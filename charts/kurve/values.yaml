@@ -96,10 +96,10 @@ csi:
   # If you don't, an image that you set is used as written, and the others come from registry.k8s.io.
   sidecars: {}
     # registry: registry.k8s.io
-    # provisioner: sig-storage/csi-provisioner:v6.3.0
-    # attacher: sig-storage/csi-attacher:v4.13.0
-    # resizer: sig-storage/csi-resizer:v2.3.0
-    # snapshotter: sig-storage/csi-snapshotter:v8.7.0
+    # provisioner: sig-storage/csi-provisioner:v6.4.1
+    # attacher: sig-storage/csi-attacher:v4.13.1
+    # resizer: sig-storage/csi-resizer:v2.3.1
+    # snapshotter: sig-storage/csi-snapshotter:v8.7.1
     # The requests and limits of each sidecar.
     # resources: {requests: {cpu: 10m, memory: 32Mi}}
 

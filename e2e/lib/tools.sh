@@ -13,7 +13,7 @@ tools=$cache/tools-$({ cat "$e2e"/tools/go.{mod,sum} "$e2e"/tools/dns/*; echo "$
 # go_tool VERB ARGUMENTS...: with $tools/ as its output.
 go_tool() {
   local version flags="-s -w" package=k8s.io/component-base/version
-  command -v go >/dev/null || fail "there is no Go — install 1.26 or newer"
+  command -v go >/dev/null || fail "there is no Go — install 1.27 or newer"
   version=$(awk '$1 == "k8s.io/kubernetes" { print $2 }' "$e2e/tools/go.mod")
   # Else the servers call themselves v0.0.0, which no chart takes.
   flags+=" -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.gitMinor=$(echo "$version" | cut -d. -f2)"

@@ -229,7 +229,7 @@ Takes a sidecar's `name` and the `values` of csi.sidecars. The defaults are here
 the default registry must not be put before an image that the user has named (ADR 071).
 */}}
 {{- define "kurve.sidecarImage" -}}
-{{- $versions := dict "provisioner" "v6.3.0" "attacher" "v4.13.0" "resizer" "v2.3.0" "snapshotter" "v8.7.0" }}
+{{- $versions := dict "provisioner" "v6.4.1" "attacher" "v4.13.1" "resizer" "v2.3.1" "snapshotter" "v8.7.1" }}
 {{- $values := .values | default dict }}
 {{- $named := get $values .name }}
 {{- $registry := dig "registry" (empty $named | ternary "registry.k8s.io" "") $values }}

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
+	"github.com/cloudnativelabs/kube-router/v2/pkg/svcip"
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -27,6 +28,14 @@ func must[T any](value T, err error) T {
 	}
 	return value
 }
+
+type informers struct {
+	pods, namespaces, policies cache.SharedIndexInformer
+}
+
+func (i informers) Pods() cache.SharedIndexInformer            { return i.pods }
+func (i informers) Namespaces() cache.SharedIndexInformer      { return i.namespaces }
+func (i informers) NetworkPolicies() cache.SharedIndexInformer { return i.policies }
 
 func main() {
 	if len(os.Args) != 3 {
@@ -53,10 +62,12 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	firewall := must(netpol.NewNetworkPolicyController(client, config, pods, policies, namespaces, &sync.Mutex{}, tables, sets))
-	must(pods.AddEventHandler(firewall.PodEventHandler))
-	must(namespaces.AddEventHandler(firewall.NamespaceEventHandler))
-	must(policies.AddEventHandler(firewall.NetworkPolicyEventHandler))
+	ranges := must(svcip.NewValidator(svcip.Config{ClusterIPCIDRs: config.ClusterIPCIDRs, EnableIPv4: true}))
+	watched := informers{pods, namespaces, policies}
+	firewall := must(netpol.NewNetworkPolicyController(client, config, watched, &sync.Mutex{}, nil, tables, sets, ranges, nil))
+	must(pods.AddEventHandler(firewall.PodEventHandler()))
+	must(namespaces.AddEventHandler(firewall.NamespaceEventHandler()))
+	must(policies.AddEventHandler(firewall.NetworkPolicyEventHandler()))
 
 	// The firewall blocks unless its heartbeats are read.
 	heartbeats := make(chan *healthcheck.ControllerHeartbeat)

@@ -50,9 +50,9 @@ class ChartApiTest {
       delimiter = '|',
       textBlock =
           """
-          image=k:1                                           | registry.k8s.io/sig-storage/csi-attacher:v4.13.0
-          csi.sidecars.registry=mirror                        | mirror/sig-storage/csi-attacher:v4.13.0
-          csi.sidecars.registry=                              | sig-storage/csi-attacher:v4.13.0
+          image=k:1                                           | registry.k8s.io/sig-storage/csi-attacher:v4.13.1
+          csi.sidecars.registry=mirror                        | mirror/sig-storage/csi-attacher:v4.13.1
+          csi.sidecars.registry=                              | sig-storage/csi-attacher:v4.13.1
           csi.sidecars.attacher=own/a:1                       | own/a:1
           csi.sidecars.attacher=a:1,csi.sidecars.registry=own | own/a:1
           """)
@@ -210,7 +210,7 @@ class ChartApiTest {
     assertThat(kinds).filteredOn("VolumeSnapshotClass"::equals).hasSize(classes);
     assertThat(kinds).filteredOn("VolumeGroupSnapshotClass"::equals).hasSize(groupClasses);
     assertThat(find(objects, "Deployment", "kurve-csi-controller").findValuesAsText("image"))
-        .filteredOn("registry.k8s.io/sig-storage/csi-snapshotter:v8.7.0"::equals)
+        .filteredOn("registry.k8s.io/sig-storage/csi-snapshotter:v8.7.1"::equals)
         .hasSize(sidecars);
     assertThat(find(objects, "ClusterRole", "kurve-operator").get("rules"))
         .filteredOn(rule -> rule.toString().matches(".*volumesnapshotcontents.*create.*"))
