@@ -42,6 +42,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** {@code kurve operator}: the wiring. */
 public final class OperatorMain {
@@ -83,6 +85,9 @@ public final class OperatorMain {
           """,
           List.of(NAMESPACE, IMAGE, PULL_SECRETS, MESH, KUBELET_DELAY, METRICS));
 
+  private static final Logger LOG = LoggerFactory.getLogger(OperatorMain.class);
+
+  private static final String LEASE = "kurve-operator";
   private static final int PASSES_AT_ONCE = 4;
   private static final Duration FAILOVER_PAUSE = Duration.ofSeconds(2);
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(5);
@@ -99,6 +104,12 @@ public final class OperatorMain {
         .filter(mesh -> mesh.name().equals(text))
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("neither Sidecar nor Ambient"));
+  }
+
+  /** The SDK lets a former leader run on, and two leaders must not act at once (ADR 204). */
+  private static void exitAsFormerLeader() {
+    LOG.error("the operator has lost the Lease {}, and exits to restart as a standby", LEASE);
+    System.exit(1);
   }
 
   /** Serves until the process is ended, which it does itself when it loses the lead. */
@@ -170,7 +181,7 @@ public final class OperatorMain {
                           figures.update(last -> last.refreshed(context, clusters, inventories)),
                           clusters));
             },
-            () -> {},
+            OperatorMain::exitAsFormerLeader,
             _ -> {});
     Operator operator =
         new Operator(settings ->
@@ -178,8 +189,7 @@ public final class OperatorMain {
                 .withKubernetesClient(client)
                 .withConcurrentReconciliationThreads(PASSES_AT_ONCE)
                 .withLeaderElectionConfiguration(
-                    LeaderElectionConfigurationBuilder.aLeaderElectionConfiguration(
-                            "kurve-operator")
+                    LeaderElectionConfigurationBuilder.aLeaderElectionConfiguration(LEASE)
                         .withLeaseNamespace(namespace)
                         // A standby leads by the time that a dead node reaches its timeout.
                         .withLeaseDuration(Duration.ofSeconds(20))
