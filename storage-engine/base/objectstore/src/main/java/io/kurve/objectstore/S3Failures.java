@@ -55,6 +55,16 @@ record S3Failures(Bucket bucket, S3Settings settings, Verb verb, String key) {
   KurveException of(Exception failure) {
     return switch (failure) {
       case KurveException known -> known;
+      // While the SDK cannot renew a role's keys, it sends the expired ones.
+      case AwsServiceException answer
+          when code(answer).equals("ExpiredToken") && settings.usesRole() ->
+          error(
+                  ErrorCode.UNAVAILABLE,
+                  "failed: the keys of the IAM role have expired, and could not be renewed",
+                  "check that this pod reaches STS or the Pod Identity agent; "
+                      + settings.keysRemedy(),
+                  answer)
+              .with(BucketFault.UNAVAILABLE);
       case AwsServiceException answer -> {
         KurveException error = answered(answer);
         yield faultOf(answer).map(error::with).orElse(error);

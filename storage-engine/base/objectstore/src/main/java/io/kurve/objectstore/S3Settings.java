@@ -62,10 +62,15 @@ record S3Settings(
         own -> value(own.files(), KEY_ID).isPresent() || value(own.files(), SECRET).isPresent());
   }
 
-  String keysRemedy() {
-    if (storeWithKeys().isEmpty()
+  /** Whether the keys come from an IAM role, and so are renewed by the SDK. */
+  boolean usesRole() {
+    return storeWithKeys().isEmpty()
         && variable(KEY_ID).or(() -> variable(SECRET)).isEmpty()
-        && variable(WEB_IDENTITY).or(() -> variable(POD_IDENTITY)).isPresent()) {
+        && variable(WEB_IDENTITY).or(() -> variable(POD_IDENTITY)).isPresent();
+  }
+
+  String keysRemedy() {
+    if (usesRole()) {
       return "check the permissions and the trust policy of the IAM role of this pod's service account";
     }
     String variables =

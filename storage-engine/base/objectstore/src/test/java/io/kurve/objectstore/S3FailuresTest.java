@@ -3,6 +3,7 @@ package io.kurve.objectstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.BucketFault;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.object.Bucket;
@@ -95,6 +96,22 @@ class S3FailuresTest {
 
     assertThat(fault("GET a", answer(403, "InvalidObjectState"))).isEmpty();
     assertThat(fault("GET a", answer(403, "RequestTimeTooSkewed"))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "AWS_WEB_IDENTITY_TOKEN_FILE, UNAVAILABLE",
+    "AWS_CONTAINER_CREDENTIALS_FULL_URI, UNAVAILABLE",
+    "AWS_ACCESS_KEY_ID, REFUSED"
+  })
+  void expiredKeysAreTemporaryOnlyIfARoleRenewsThem(String variable, ErrorCode expected) {
+    Bucket bucket = Bucket.parse(URL);
+    S3Settings settings = S3Settings.read(bucket, Map.of(variable, "set"));
+
+    KurveException error =
+        new S3Failures(bucket, settings, S3Failures.Verb.PUT, "a").of(answer(400, "ExpiredToken"));
+
+    assertThat(error.code()).isEqualTo(expected);
   }
 
   @ParameterizedTest
