@@ -54,36 +54,39 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
 
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awssdk.version>2.57.8</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <cyclonedx.version>2.9.3</cyclonedx.version>
-    <errorprone.version>2.52.0</errorprone.version>
-    <fabric8.version>7.5.2</fabric8.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <!-- fabric8 8 needs Jackson 3, and the operator SDK still needs Jackson 2. -->
+    <fabric8.version>7.9.1</fabric8.version>
+    <!-- The CRD generator and its annotations are not available as 7.9.1. -->
+    <fabric8-generator.version>7.9.0</fabric8-generator.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <grpc.version>1.83.1</grpc.version>
-    <guava.version>33.6.0-jre</guava.version>
-    <jackson.version>2.22.4</jackson.version>
-    <jacoco.version>0.8.14</jacoco.version>
+    <grpc.version>1.86.0</grpc.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <jackson.version>2.23.1</jackson.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <josdk.version>5.2.3</josdk.version>
+    <josdk.version>5.5.0</josdk.version>
     <jraft.version>1.4.1</jraft.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.5.18</logback.version>
-    <netty.version>4.2.18.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <logback.version>1.6.10</logback.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
     <os-maven-plugin.version>1.7.1</os-maven-plugin.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <simpleclient.version>0.16.0</simpleclient.version>
-    <slf4j.version>2.0.18</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <corretto-crypto.classifier>linux-x86_64</corretto-crypto.classifier>
-    <zstd.version>1.5.7-28</zstd.version>
+    <zstd.version>1.6.0-3</zstd.version>
 
     <!-- Flags every Kurve JVM runs with; the launcher passes the same ones. -->
     <!-- The dashboard's limits: seconds for a request and an answer, connections, and bytes of a header. -->
@@ -98,6 +101,7 @@
     <!-- Tests live for seconds: optimizing them costs more than it brings. -->
     <kurve.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</kurve.test.jvm>
     <jacoco.args />
+    <kurve.lint.more />
   </properties>
 
   <dependencyManagement>
@@ -275,6 +279,16 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>io.fabric8</groupId>
+        <artifactId>generator-annotations</artifactId>
+        <version>${fabric8-generator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.fabric8</groupId>
+        <artifactId>crd-generator-api-v2</artifactId>
+        <version>${fabric8-generator.version}</version>
+      </dependency>
+      <dependency>
         <groupId>io.javaoperatorsdk</groupId>
         <artifactId>operator-framework-core</artifactId>
         <version>${josdk.version}</version>
@@ -330,6 +344,12 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <!-- gRPC, Guava and Gson each ask for another version. -->
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>io.etcd</groupId>
@@ -438,42 +458,42 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${kurve.jvm.flags} -Xmx1536m -XX:TieredStopAtLevel=1 ${kurve.test.args}</argLine>
             <!-- The same on each machine, whatever its file system lists first. -->
@@ -502,7 +522,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <fork>false</fork>
           <showWarnings>true</showWarnings>
@@ -511,7 +531,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>@{jacoco.args} ${kurve.jvm.flags} -Dslf4j.internal.verbosity=ERROR -Xmx2g ${kurve.test.jvm} ${kurve.test.args}</argLine>
           <trimStackTrace>false</trimStackTrace>
@@ -529,7 +549,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>build-rules</id>
@@ -548,10 +568,6 @@
                 <banDuplicatePomDependencyVersions />
                 <requireUpperBoundDeps />
                 <dependencyConvergence>
-                  <excludes>
-                    <!-- Annotations only: nothing of it runs, and gRPC's own libraries differ. -->
-                    <exclude>com.google.errorprone:error_prone_annotations</exclude>
-                  </excludes>
                   <message>Two dependencies ask for different versions of a third: name the one to use in the parent pom, or it changes with the order of a list.</message>
                 </dependencyConvergence>
                 <requireNoRepositories />
@@ -580,7 +596,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <googleJavaFormat>
@@ -636,7 +652,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <id>resolve-version</id>
@@ -675,7 +691,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <!-- Off: restricted (FFM is what system calls are made with), try (close may be interrupted). -->
-                <arg>-Xlint:all,-processing,-restricted,-try</arg>
+                <arg>-Xlint:all,-processing,-restricted,-try${kurve.lint.more}</arg>
                 <arg>-Werror</arg>
                 <arg>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</arg>
               </compilerArgs>
@@ -695,6 +711,18 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- protoc's code has fields that are not serializable, and cases that fall through. Error Prone still finds such cases in our code. -->
+    <profile>
+      <id>generated-messages</id>
+      <activation>
+        <file>
+          <exists>src/main/proto</exists>
+        </file>
+      </activation>
+      <properties>
+        <kurve.lint.more>,-serial,-fallthrough</kurve.lint.more>
+      </properties>
     </profile>
     <!-- The provider's jars have the same paths for their native libraries, so a build takes only its own. -->
     <profile>

@@ -90,7 +90,7 @@ public final class MasterKeyFiles {
     sources.add(
         Map.of(
             "serviceAccountToken",
-            new ServiceAccountTokenProjection(wanted.isEmpty() ? null : wanted, null, file)));
+            new ServiceAccountTokenProjection(wanted.isEmpty() ? null : wanted, null, file, null)));
     return file;
   }
 
@@ -98,7 +98,7 @@ public final class MasterKeyFiles {
     sources.add(
         Map.of(
             "secret",
-            new SecretProjection(List.of(new KeyToPath(item, null, file)), secret, true)));
+            new SecretProjection(List.of(new KeyToPath(item, null, file, null)), secret, true)));
     return file;
   }
 
@@ -112,6 +112,6 @@ public final class MasterKeyFiles {
         Map.of(
             "downwardAPI",
             new DownwardAPIProjection(
-                List.of(new DownwardAPIVolumeFile(field, null, name + ".vault", null)))));
+                List.of(new DownwardAPIVolumeFile(field, null, name + ".vault", null, null)))));
   }
 }

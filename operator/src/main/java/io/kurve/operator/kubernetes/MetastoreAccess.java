@@ -29,7 +29,8 @@ public record MetastoreAccess(List<String> arguments, ObjectNode podPatch) {
   public record Credential(String secret, List<String> keys, List<String> arguments) {
 
     private Map<String, SecretProjection> source() {
-      List<KeyToPath> items = keys.stream().map(key -> new KeyToPath(key, null, key)).toList();
+      List<KeyToPath> items =
+          keys.stream().map(key -> new KeyToPath(key, null, key, null)).toList();
       return Map.of("secret", new SecretProjection(items, secret, null));
     }
   }

@@ -172,7 +172,7 @@ public final class Machine {
         }
       }
     }
-    return lines;
+    return List.copyOf(lines);
   }
 
   /** Takes away the mounts and loop devices that dead hosts left. */

@@ -109,7 +109,7 @@ public final class PlaygroundRecovery {
     }
     values(layout, ACCEPT_LOSS_FOR)
         .forEach(number -> arguments.addAll(List.of(ACCEPT_LOSS_FOR.strip(), number)));
-    return arguments;
+    return List.copyOf(arguments);
   }
 
   /** The copysets that the pending recovery may continue from a minority of their replicas. */

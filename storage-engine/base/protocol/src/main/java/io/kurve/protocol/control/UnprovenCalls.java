@@ -90,7 +90,7 @@ final class UnprovenCalls {
     }
   }
 
-  /** gRPC closes a call that has two requests, and another thread may displace it meanwhile. */
+  /** A call's handler may close the call while another thread displaces it. */
   private static final class ClosedOnce<A, B> extends SimpleForwardingServerCall<A, B> {
     private boolean closed;
 

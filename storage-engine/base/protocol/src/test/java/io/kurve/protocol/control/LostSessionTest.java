@@ -85,11 +85,13 @@ class LostSessionTest {
       try (from;
           to) {
         DataInputStream in = new DataInputStream(from.getInputStream());
-        int hello = 0;
-        if (goesAway) {
-          to.getOutputStream().write(in.readNBytes(PREFACE_BYTES));
+        if (!goesAway) {
+          in.transferTo(to.getOutputStream());
+          return;
         }
-        while (goesAway) {
+        to.getOutputStream().write(in.readNBytes(PREFACE_BYTES));
+        int hello = 0;
+        while (true) {
           ByteBuffer head = ByteBuffer.wrap(in.readNBytes(HEAD_BYTES));
           byte[] body = in.readNBytes(head.getInt(0) >>> 8);
           int stream = head.getInt(5);
@@ -102,7 +104,6 @@ class LostSessionTest {
           to.getOutputStream().write(head.array());
           to.getOutputStream().write(body);
         }
-        in.transferTo(to.getOutputStream());
       } catch (IOException closed) {
         // one of them has hung up
       }

@@ -78,7 +78,8 @@ final class FloodFilter extends Filter<ILoggingEvent> {
 
   private static boolean isExempt(ILoggingEvent event) {
     @Nullable List<Marker> markers = event.getMarkerList();
-    return markers != null && markers.stream().anyMatch(one -> one.contains(LogMarkers.ALWAYS));
+    return markers != null
+        && markers.stream().map(Marker::getName).anyMatch(LogMarkers.ALWAYS::equals);
   }
 
   private synchronized boolean admit(ILoggingEvent event) {

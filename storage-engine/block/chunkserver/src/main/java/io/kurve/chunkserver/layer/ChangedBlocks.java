@@ -44,7 +44,7 @@ public final class ChangedBlocks {
                         (long) count * Geometry.BLOCK_BYTES)));
       }
     }
-    return ranges;
+    return List.copyOf(ranges);
   }
 
   private static void append(List<ByteRange> ranges, ByteRange range) {

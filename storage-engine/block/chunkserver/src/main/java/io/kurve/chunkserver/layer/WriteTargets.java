@@ -33,6 +33,6 @@ public final class WriteTargets {
             runs.addAll(volume.slots.locate(placed, mask, block - firstBlock));
           }
         });
-    return runs;
+    return List.copyOf(runs);
   }
 }

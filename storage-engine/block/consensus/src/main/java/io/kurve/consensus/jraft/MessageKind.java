@@ -98,7 +98,7 @@ enum MessageKind {
             append.toBuilder().clearData().build(),
             Arrays.copyOf(tag, output.getTotalBytesWritten())));
     parts.addAll(SharedParts.of(append.getData()));
-    return parts;
+    return List.copyOf(parts);
   }
 
   private static ByteBuffer encode(Message message, byte[] end) {

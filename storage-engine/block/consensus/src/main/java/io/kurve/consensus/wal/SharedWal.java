@@ -266,7 +266,7 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
       long oldestThen =
           i + 1 < holders.size() ? holders.get(i + 1).firstSegment : commit.lastSegment();
       if ((oldestThen - oldest) * layout.segmentBytes() >= 2 * bytes) {
-        return worth;
+        return List.copyOf(worth);
       }
     }
     return List.of();

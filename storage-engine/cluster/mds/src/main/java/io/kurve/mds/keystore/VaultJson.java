@@ -40,6 +40,6 @@ final class VaultJson {
       // The parser's message may quote a key. The caller reports the value that it misses.
       return Map.of();
     }
-    return values;
+    return Map.copyOf(values);
   }
 }

@@ -203,7 +203,7 @@ final class LineageComparison {
     if (!known.equals(Optional.of(clone))) {
       steps.add(Step.of(new Change.Put(clone)));
     }
-    return steps;
+    return List.copyOf(steps);
   }
 
   private List<Step> snapshotSteps(VolumeRecord volume) {

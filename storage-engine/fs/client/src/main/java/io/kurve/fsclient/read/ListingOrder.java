@@ -68,7 +68,7 @@ final class ListingOrder {
         ahead.add(next);
       }
     }
-    return ahead;
+    return List.copyOf(ahead);
   }
 
   private @Nullable Listed after(Listed file) {

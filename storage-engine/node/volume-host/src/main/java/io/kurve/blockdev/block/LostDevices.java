@@ -77,7 +77,7 @@ public final class LostDevices {
       }
     }
     forgetAllBut(bound.stream().filter(this::isLost).toList());
-    return claimed;
+    return List.copyOf(claimed);
   }
 
   private boolean isLost(BoundLoop loop) {

@@ -238,7 +238,7 @@ final class KeeperCore {
     List<Action> actions = new ArrayList<>();
     next.ifPresent(pid -> actions.add(new Action.Kill(pid)));
     active.ifPresent(pid -> actions.add(new Action.AskStop(pid)));
-    return actions;
+    return List.copyOf(actions);
   }
 
   /**
