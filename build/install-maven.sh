@@ -7,7 +7,7 @@ maven_url=https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$ma
 maven_home=${kurve_tools%/*}/apache-maven-$maven_version
 
 # First in the PATH, because the machine may have an older Maven.
-case ":$PATH:" in *":$maven_home/bin:"*) ;; *) export PATH=$maven_home/bin:$PATH ;; esac
+[[ $PATH == "$maven_home/bin:"* ]] || export PATH=$maven_home/bin:$PATH
 
 # Whether mvn has the minor version of $maven_version, or a later version.
 has_maven() {
@@ -23,8 +23,8 @@ download_maven() (
   partial=$maven_home.partial
   command -v curl >/dev/null && mkdir -p "${maven_home%/*}" || exit 1
   exec 7>"$maven_home.lock" && flock 7 || exit 1
-  # Another process may have installed Maven meanwhile.
-  if has_maven; then exit 0; fi
+  # Another process may have installed Maven meanwhile, and may be using it.
+  if [ -x "$maven_home/bin/mvn" ]; then exit 0; fi
   echo "${0##*/}: installing Maven $maven_version from Maven Central into $maven_home" >&2
   trap 'rm -rf "$partial"' EXIT
   mkdir -p "$partial" && curl -fsSL --connect-timeout 30 --max-time 900 -o "$partial/archive" "$maven_url" || exit 1

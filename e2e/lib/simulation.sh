@@ -31,6 +31,7 @@ set_down() {
 build_simulation() {
   local options=(-DskipTests -Dspotless.check.skip=true -Djacoco.skip=true)
   [ -e "$root/target/linted" ] || options+=(-Dkurve.lint.skip)
+  need_packages mvn:maven
   say "building Kurve and the simulation"
   (cd "$root" && mvn -B -ntp -q "${options[@]}" -pl dist -am package)
 }

@@ -95,6 +95,18 @@ final class InstallPackagesTest {
   }
 
   @Test
+  void theInstalledMavenWinsOverAnOlderOneThatALaterPathPutsFirst() throws Exception {
+    micromamba();
+    curl();
+    program("mvn", "echo 'Apache Maven 3.9.16'");
+
+    Result result = bash(INSTALL + "; PATH=$HOME/bin:$PATH; " + INSTALL);
+
+    assertThat(result.out()).containsExactly(jdk(), maven(), jdk(), maven());
+    assertThat(result.err()).containsOnlyOnce("installing Maven");
+  }
+
+  @Test
   void aMavenWithAnotherChecksumIsNotInstalled() throws Exception {
     micromamba();
     curl();
