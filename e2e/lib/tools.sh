@@ -108,7 +108,12 @@ postgres_files() {
 
 # copy_libraries PROGRAM FOLDER
 copy_libraries() {
-  { ldd "$1" 2>/dev/null || true; } | { grep -o '/[^ ]*' || true; } | xargs -r cp --dereference --parents --target-directory "$2"
+  local library
+  for library in $(ldd "$1" 2>/dev/null | grep -o '/[^ ]*'); do
+    cp --dereference --parents --target-directory "$2" "$library"
+    # The image has no ld.so.cache, so its loader searches only the standard folders.
+    [[ $library == /lib* || $library == /usr/lib* ]] || { mkdir -p "$2/usr/lib" && ln -sf "$library" "$2/usr/lib/"; }
+  done
 }
 
 # make_image FILE CONFIG COMMANDS PROGRAM... -- NAME...: busybox, those commands of this machine, and
