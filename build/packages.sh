@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Installs missing programs: with apt if the caller is root and apt has them, or else from conda-forge.
-# Maven comes from Maven Central.
+# Maven comes from Apache.
 
 # shellcheck source=build/find-jdk.sh
 . "$(dirname "${BASH_SOURCE[0]}")/find-jdk.sh"
