@@ -1,6 +1,7 @@
 package io.kurve.core.failure;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -32,10 +33,14 @@ public final class Stages {
 
   /** Whether the stage has ended by the deadline, well or not. */
   public static boolean ends(CompletionStage<? extends @Nullable Object> stage, Duration deadline) {
-    return stage
-        .handle((_, _) -> true)
-        .toCompletableFuture()
-        .completeOnTimeout(false, deadline.toNanos(), TimeUnit.NANOSECONDS)
-        .join();
+    CompletableFuture<?> awaited = stage.toCompletableFuture();
+    CompletableFuture<Boolean> timer =
+        new CompletableFuture<Boolean>()
+            .completeOnTimeout(true, deadline.toNanos(), TimeUnit.NANOSECONDS);
+    // Loops wait for the same stage for weeks. Unlike other dependents, anyOf removes itself from
+    // a stage that has not ended.
+    var _ = CompletableFuture.anyOf(awaited, timer).handle((_, _) -> true).join();
+    timer.complete(false);
+    return awaited.isDone();
   }
 }

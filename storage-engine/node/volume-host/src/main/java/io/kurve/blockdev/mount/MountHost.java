@@ -4,6 +4,7 @@ import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.fsclient.ErrnoException;
@@ -220,7 +221,7 @@ public final class MountHost implements MountService {
   private void awaitClose(HostedMount mount) throws IOException {
     if (mount.isFenced()) {
       mount.end();
-    } else if (!Waiting.ends(mount.disconnected(), DISCONNECT) && !mount.closed().isDone()) {
+    } else if (!Stages.ends(mount.disconnected(), DISCONNECT) && !mount.closed().isDone()) {
       List<String> others =
           points.all().stream().filter(mount::serves).map(MountTable.Mount::point).toList();
       throw new KurveException(
@@ -233,7 +234,7 @@ public final class MountHost implements MountService {
                       : "at " + String.join(", ", others)),
           "it closes when that use ends; --force ends it now");
     }
-    if (!Waiting.ends(mount.closed(), CALL)) {
+    if (!Stages.ends(mount.closed(), CALL)) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           "%s is unmounted, but its session is not closed yet; %s are not committed%s"
@@ -248,9 +249,9 @@ public final class MountHost implements MountService {
 
   private static void closeByForce(HostedMount mount) {
     mount.end();
-    if (!Waiting.ends(mount.closed(), FORCED_DRAIN)) {
+    if (!Stages.ends(mount.closed(), FORCED_DRAIN)) {
       mount.abort();
-      var _ = Waiting.ends(mount.closed(), FORCED_DRAIN);
+      var _ = Stages.ends(mount.closed(), FORCED_DRAIN);
     }
   }
 
@@ -294,7 +295,7 @@ public final class MountHost implements MountService {
         () -> {
           Path real = MountPoints.resolve(path);
           Warmup warmup = warmups.computeIfAbsent(real, this::startWarmup);
-          boolean done = Waiting.ends(warmup.end(), PROGRESS);
+          boolean done = Stages.ends(warmup.end(), PROGRESS);
           if (done) {
             warmups.remove(real, warmup);
             var _ = warmup.end().join();

@@ -7,6 +7,7 @@ import io.kurve.blockdev.mount.Backends.Backend;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.fsclient.Mount;
 import io.kurve.fsclient.MountSettings;
@@ -105,7 +106,7 @@ public final class Mounter {
         Waiting.start(
             "opening a session with " + settings.fileSystem(),
             () -> clients.start(settings, backend.metadata(), backend.slices()));
-    boolean ended = Waiting.ends(opening, SESSION_DEADLINE);
+    boolean ended = Stages.ends(opening, SESSION_DEADLINE);
     if (ended && !opening.isCompletedExceptionally()) {
       return opening.join();
     }

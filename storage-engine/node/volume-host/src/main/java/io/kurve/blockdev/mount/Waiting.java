@@ -2,14 +2,13 @@ package io.kurve.blockdev.mount;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.telemetry.Span;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Runs the slow steps of mounts, and waits for them with deadlines. */
 final class Waiting {
@@ -43,14 +42,8 @@ final class Waiting {
             ErrorCode.INTERNAL, what + " failed: " + cause, "see the volume host's log", cause);
   }
 
-  /** Whether the step has ended by the deadline, well or not. */
-  static boolean ends(CompletableFuture<? extends @Nullable Object> step, Duration deadline) {
-    return step.handle((_, _) -> true)
-        .completeOnTimeout(false, deadline.toMillis(), TimeUnit.MILLISECONDS)
-        .join();
-  }
-
   static boolean allEnd(Collection<? extends CompletableFuture<?>> steps, Duration deadline) {
-    return ends(CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)), deadline);
+    return Stages.ends(
+        CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)), deadline);
   }
 }
