@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -27,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,15 +54,13 @@ public final class MountHost implements MountService {
   /** Where the kernel can't resend, a downgrade keeps a mount only if all is answered. */
   private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(1);
 
-  private record Warmup(CompletableFuture<?> end, AtomicLong bytes) {}
-
   private final Mounter mounter;
   private final MountPoints points;
   private final Path cache;
   private final List<HostedMount> mounts = new CopyOnWriteArrayList<>();
   private final Set<Path> changing = ConcurrentHashMap.newKeySet();
   private final Salvages salvages;
-  private final Map<Path, Warmup> warmups = new ConcurrentHashMap<>();
+  private final Warmups warmups = new Warmups(this::warm, PROGRESS, System::nanoTime);
 
   /**
    * @param cache the cache's folder, without links; nothing is mounted in it
@@ -290,40 +287,15 @@ public final class MountHost implements MountService {
 
   @Override
   public CompletionStage<Warmed> warmup(String path) {
-    return Waiting.start(
-        "warming " + path,
-        () -> {
-          Path real = MountPoints.resolve(path);
-          Warmup warmup = warmups.computeIfAbsent(real, this::startWarmup);
-          boolean done = Stages.ends(warmup.end(), PROGRESS);
-          if (done) {
-            warmups.remove(real, warmup);
-            var _ = warmup.end().join();
-          }
-          return new Warmed(done, warmup.bytes().get());
-        });
+    return Waiting.start("warming " + path, () -> warmups.poll(MountPoints.resolve(path)));
   }
 
-  private Warmup startWarmup(Path path) {
-    AtomicLong bytes = new AtomicLong();
-    return new Warmup(
-        Waiting.start(
-            "warming " + path,
-            () -> {
-              warm(path, bytes);
-              return true;
-            }),
-        bytes);
-  }
-
-  private void warm(Path path, AtomicLong bytes) throws IOException {
+  private void warm(Path path, LongConsumer progress) throws IOException {
     MountTable.Mount holder =
         MountTable.own().holding(path).orElseThrow(() -> notMounted("above " + path));
     HostedMount mount = serving(holder).orElseThrow(() -> notMounted("above " + path));
     try {
-      mount
-          .client()
-          .warm(holder.root() + "/" + Path.of(holder.point()).relativize(path), bytes::addAndGet);
+      mount.client().warm(holder.root() + "/" + Path.of(holder.point()).relativize(path), progress);
     } catch (ErrnoException e) {
       boolean absent = e.errno() == Errno.ENOENT.number() || e.errno() == Errno.ENOTDIR.number();
       throw new KurveException(
