@@ -77,11 +77,14 @@ public final class Handles {
     return holdingPosition(() -> {
       FileReply reply = change.get();
       if (reply.getErrno() != Errno.EEXIST.number() || Posix.isExclusive(flags)) {
-        ErrnoException.check(reply);
-      } else if (!Posix.mayOpen(reply.getAttributes(), make, flags)) {
+        return add(request, ErrnoException.check(reply).getAttributes(), flags);
+      }
+      Attributes existing = reply.getAttributes();
+      if (!Posix.mayOpen(existing, make, flags)) {
         throw new ErrnoException(Errno.ESTALE);
       }
-      return add(request, reply.getAttributes(), flags);
+      // The kernel may have pages of this file. Only a pinned file compares their version.
+      return inodes.with(existing.getInode(), _ -> add(request, existing, flags));
     });
   }
 
