@@ -232,6 +232,7 @@ final class CachedMount implements Mount {
     uploads.sealOlderThan(SEAL_AGE);
     meter.pendingFor(uploads.oldestAge());
     mount.cache().refresh();
+    inodes.dropExpired();
     // Waiting calls look at their deadlines, and at the cache's new limits.
     mount.ledger().wake();
   }

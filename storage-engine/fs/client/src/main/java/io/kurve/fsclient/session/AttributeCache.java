@@ -19,7 +19,8 @@ final class AttributeCache {
   /** Drawn before a request is sent. */
   record Ticket(long stamp, long nanos) {}
 
-  private record Cached(Optional<Attributes> attributes, long stamp, long askedNanos) {}
+  private record Cached(
+      Optional<Attributes> attributes, long stamp, long askedNanos, long storedNanos) {}
 
   private final Lifetime lifetime;
   private final SequencedMap<Long, Cached> entries = new LinkedHashMap<>();
@@ -60,10 +61,22 @@ final class AttributeCache {
     forgottenUpTo = ++stamp;
   }
 
-  private void store(long inode, Optional<Attributes> attributes, long askedNanos) {
-    entries.putLast(inode, new Cached(attributes, ++stamp, askedNanos));
-    if (entries.size() > MOST_ENTRIES) {
-      forgottenUpTo = entries.pollFirstEntry().getValue().stamp();
+  /** The replies that this puts in doubt were requested even earlier, so they have expired too. */
+  synchronized void dropExpired() {
+    while (!entries.isEmpty()
+        && lifetime.hasPassed(LIFE, entries.firstEntry().getValue().storedNanos())) {
+      dropOldest();
     }
+  }
+
+  private void store(long inode, Optional<Attributes> attributes, long askedNanos) {
+    entries.putLast(inode, new Cached(attributes, ++stamp, askedNanos, lifetime.nanoTime()));
+    if (entries.size() > MOST_ENTRIES) {
+      dropOldest();
+    }
+  }
+
+  private void dropOldest() {
+    forgottenUpTo = entries.pollFirstEntry().getValue().stamp();
   }
 }

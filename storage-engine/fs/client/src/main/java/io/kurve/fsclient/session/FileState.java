@@ -40,6 +40,8 @@ public final class FileState {
   /** Handles, pending slices and running calls. */
   int users;
 
+  long idleSinceNanos;
+
   public int handles;
 
   /** The handles whose reads update the access time. */
@@ -122,16 +124,23 @@ public final class FileState {
   /** Replies may be handled out of order, so only a higher data version counts. */
   void observe(Attributes attributes) {
     if (attributes.getDataVersion() > dataVersion()) {
-      hasOtherWriters |=
-          isKnown()
-              && (attributes.getDataVersion() > dataVersion() + 1
-                  || attributes.getLastWriter().getSession() != session);
+      hasOtherWriters |= showsOtherWriters(attributes);
       if (isKnown() || attributes.getDataVersion() != rememberedVersion) {
         pages.invalidate();
       }
       committed = attributes;
       maps.clear();
     }
+  }
+
+  private boolean showsOtherWriters(Attributes newer) {
+    boolean lastIsOther = newer.getLastWriter().getSession() != session;
+    if (isKnown()) {
+      return lastIsOther || newer.getDataVersion() > dataVersion() + 1;
+    }
+    // This mount may have appended before an earlier state of the file was dropped.
+    return lastIsOther
+        && newer.getAppendersList().stream().anyMatch(one -> one.getSession() == session);
   }
 
   /**

@@ -9,6 +9,7 @@ import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.InodeRef;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +24,9 @@ import java.util.function.Supplier;
 /** The inodes that a mount knows: the files in use, those used lately, and cached attributes. */
 public final class Inodes {
   private static final int MOST_IDLE = 32_768;
+
+  /** A file's state takes about 1 KiB, and the file may have been deleted. */
+  private static final Duration MAX_IDLE_TIME = Duration.ofMinutes(2);
 
   private final Session session;
   private final Ledger ledger;
@@ -64,14 +68,30 @@ public final class Inodes {
         used.remove(file.inode);
         file.forgetMaps();
         file.reads.clear();
+        file.idleSinceNanos = lifetime.nanoTime();
         idle.putLast(file.inode, file);
         if (idle.size() > MOST_IDLE) {
-          FileState oldest = idle.pollFirstEntry().getValue();
-          if (oldest.versionOfPages() != FileState.NO_VERSION) {
-            displaced.put(oldest.inode, oldest.versionOfPages());
-          }
+          displaceOldest();
         }
       }
+    }
+  }
+
+  /** Frees the memory of files that have not been used lately. */
+  public void dropExpired() {
+    cache.dropExpired();
+    synchronized (ledger) {
+      while (!idle.isEmpty()
+          && lifetime.hasPassed(MAX_IDLE_TIME, idle.firstEntry().getValue().idleSinceNanos)) {
+        displaceOldest();
+      }
+    }
+  }
+
+  private void displaceOldest() {
+    FileState oldest = idle.pollFirstEntry().getValue();
+    if (oldest.versionOfPages() != FileState.NO_VERSION) {
+      displaced.put(oldest.inode, oldest.versionOfPages());
     }
   }
 
@@ -79,8 +99,9 @@ public final class Inodes {
   public void forgetPages(long inode) {
     synchronized (ledger) {
       var _ = displaced.remove(inode);
-      FileState file = idle.get(inode);
-      if (file != null) {
+      // A closed file is still in use while it has pending slices.
+      FileState file = used.getOrDefault(inode, idle.get(inode));
+      if (file != null && file.handles == 0) {
         file.pages.invalidate();
       }
     }

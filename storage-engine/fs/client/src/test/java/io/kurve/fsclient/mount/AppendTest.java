@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 final class AppendTest {
@@ -105,15 +105,22 @@ final class AppendTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {4096, 4 * MIB})
-  void anAppendThatTheKernelSplitsStaysWhole(int pageEnd) {
+  @CsvSource({"4096, false", "4194304, false", "4096, true"})
+  void anAppendThatTheKernelSplitsStaysWhole(int pageEnd, boolean reopened) {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost a = fs.mount("a");
       TestHost b = fs.mount("b");
       Open ofB = log(b);
-      Open ofA = a.open("log", O_RDWR | O_APPEND | FileOperations.NEEDS_PAGES);
-      b.write(ofB, 0, new byte[pageEnd - 2]);
+      int flags = O_RDWR | O_APPEND | FileOperations.NEEDS_PAGES;
+      Open ofA = a.open("log", flags);
+      appendAndSync(a, ofA, 0);
+      b.write(ofB, 0, new byte[pageEnd - 3]);
       b.fsync(ofB);
+      if (reopened) {
+        a.close(ofA);
+        a.displaceClosedFiles();
+        ofA = a.open("log", flags);
+      }
       Open other = a.open("log", O_RDWR);
       Set<Integer> committed = ConcurrentHashMap.newKeySet();
       a.intercept =

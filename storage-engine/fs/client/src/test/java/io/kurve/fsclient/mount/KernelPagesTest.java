@@ -2,13 +2,17 @@ package io.kurve.fsclient.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.mount.TestHost.Open;
 import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.Time;
+import java.lang.management.ManagementFactory;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,24 +36,64 @@ final class KernelPagesTest {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost writer = fs.mount("a");
       TestHost host = fs.mount("b");
-      for (String name : List.of("kept", "changed", "forgotten", "forgotten-early")) {
+      for (String name :
+          List.of("kept", "changed", "created-again", "forgotten", "forgotten-early")) {
         writer.save(name, new byte[1]);
         host.load(name);
       }
       FileOperations files = host.mount().files();
       files.forget(host.inode("forgotten-early"));
-      // Any call on a file displaces the state of another.
-      for (long other = 1000; other < 41_000; other++) {
-        files.flush(other, 0, TestHost.OWNER);
-      }
+      host.displaceClosedFiles();
       writer.save("changed", new byte[1]);
+      writer.save("created-again", new byte[1]);
       files.forget(host.inode("forgotten"));
 
       assertThat(host.open("kept", 0).keepPages()).isTrue();
       assertThat(host.open("changed", 0).keepPages()).isFalse();
+      assertThat(host.create("created-again").keepPages()).isFalse();
       assertThat(host.open("forgotten", 0).keepPages()).isFalse();
       assertThat(host.open("forgotten-early", 0).keepPages()).isFalse();
     }
+  }
+
+  @Test
+  void anUnusedFileLeavesTheHeapAndKeepsItsPages() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      fs.mount("a").save("f", new byte[1]);
+      TestHost host = fs.mount("b");
+      fs.clock.stop();
+      // The file's state and the cache of attributes both hold this reply.
+      Open file = host.open("f", 0);
+      var reply = new WeakReference<>(host.mount().files().getAttributes(file.inode()));
+      host.close(file);
+      assertThat(isCollected(reply)).isFalse();
+
+      fs.clock.skip(Duration.ofMinutes(2));
+      fs.skipUntil("the mount has dropped the file's attributes", () -> isCollected(reply));
+      assertThat(host.open("f", 0).keepPages()).isTrue();
+    }
+  }
+
+  @Test
+  void theKernelCanForgetAFileWhoseSlicesArePending() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a", CacheMode.BACK, 1L << 30);
+      fs.mount("b").save("f", new byte[1]);
+      Open file = host.open("f", TestHost.O_RDWR);
+      CompletableFuture<Boolean> stored = new CompletableFuture<>();
+      fs.slices.delay = _ -> stored;
+      host.write(file, 0, new byte[1]);
+      host.run(files -> files.release(file.handle()));
+
+      host.mount().files().forget(file.inode());
+      assertThat(host.open("f", 0).keepPages()).isFalse();
+      stored.complete(true);
+    }
+  }
+
+  private static boolean isCollected(WeakReference<?> reference) {
+    ManagementFactory.getMemoryMXBean().gc();
+    return reference.refersTo(null);
   }
 
   @Test

@@ -351,6 +351,13 @@ final class TestHost {
     run(files -> files.release(file.handle()));
   }
 
+  /** Any call on a file displaces the state of another. */
+  void displaceClosedFiles() {
+    for (long other = 1000; other < 41_000; other++) {
+      mount.files().flush(other, 0, OWNER);
+    }
+  }
+
   void save(String name, byte[] content) {
     Open file = create(name);
     assertThat(write(file, 0, content)).isEqualTo(content.length);
