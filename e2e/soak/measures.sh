@@ -25,20 +25,35 @@ measure_process() {
   echo "${#descriptors[@]} $1 descriptors"
 }
 
-# measure_heaps SECOND: a histogram follows a full collection, and shows which classes have grown.
+# measure_heaps SECOND: a histogram follows a full collection, and shows which classes have grown. Fillers are gaps between objects.
 measure_heaps() {
   local role pid
   for role in "${!selector_of[@]}"; do
     [ "$role" != etcd ] || continue
     pid=$(spared_pid "$role")
     "$jcmd" -J-XX:TieredStopAtLevel=1 "$pid" GC.class_histogram | tee "$notes/$role-$1.histogram" |
-      awk -v role="$role" '$1 == "Total" { print int($3 / 1024), role, "live heap KiB"; found = 1 } END { exit !found }'
+      awk -v role="$role" '/FillerElement/ { unused = $3 }
+        $1 == "Total" { print int(($3 - unused) / 1024), role, "live heap KiB"; found = 1 } END { exit !found }'
   done
 }
 
 etcdctl() {
   system exec "$spared_etcd" -- etcdctl --endpoints "https://$spared_etcd.$namespace.svc:2379" \
     --cacert /etc/kurve/etcd.crt --cert /etc/kurve/etcd.crt --key /etc/kurve/etcd.key "$@"
+}
+
+# The MDS keeps up to 20,000 revisions, which two hours do not reach. Filling that history is no leak.
+# etcdctl would need a process for each revision, so curl sends the gRPC calls: a put of 600 bytes, the usual size, under the key "soak".
+fill_etcd_history() {
+  local pid name=$spared_etcd.$namespace.svc:2379 files
+  pid=$(spared_pid etcd)
+  files=/proc/$pid/root/etc/kurve/etcd
+  printf '\x00\x00\x00\x02\x61\x0a\x04soak\x12\xd8\x04%600s' '' >"$notes/put"
+  nsenter --target "$pid" --net curl --no-progress-meter --fail --parallel --parallel-max 10 --noproxy '*' --resolve "$name:127.0.0.1" \
+    --cacert "$files.crt" --cert "$files.crt" --key "$files.key" --http2 --header 'content-type: application/grpc' \
+    --data-binary "@$notes/put" "https://$name/etcdserverpb.KV/Put#[1-20000]" >/dev/null
+  expect "etcd has taken every put" says '"version":20000,' etcdctl get soak --write-out json
+  etcdctl del soak >/dev/null
 }
 
 # Events are left out, because Kubernetes keeps each for an hour.
@@ -54,7 +69,7 @@ measure_cluster() {
   echo "$(loop_devices_of_nodes | wc -l) loop devices"
   echo "$(on "$spared" cat /proc/1/mounts | wc -l) mounts on the spared node"
   echo "$(for node in $nodes; do traces_on "$node"; done | wc -l) mounts and files of attachments"
-  # Without the history, which the MDS limits to a number of revisions that two hours do not reach.
+  # Without the history, which grows and shrinks between two compactions.
   etcdctl get '' --prefix --write-out protobuf | wc -c | sed 's/$/ bytes in etcd/'
   kubernetes_objects | tee "$notes/objects-$1" | sed -E 's|[./].*||; s/^(pod|job)$/pod or job/' | sort | uniq -c |
     awk '{ $1 = $1 " objects of the kind"; print }'
