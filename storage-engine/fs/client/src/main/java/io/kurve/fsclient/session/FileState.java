@@ -124,23 +124,16 @@ public final class FileState {
   /** Replies may be handled out of order, so only a higher data version counts. */
   void observe(Attributes attributes) {
     if (attributes.getDataVersion() > dataVersion()) {
-      hasOtherWriters |= showsOtherWriters(attributes);
+      hasOtherWriters |=
+          isKnown()
+              && (attributes.getDataVersion() > dataVersion() + 1
+                  || attributes.getLastWriter().getSession() != session);
       if (isKnown() || attributes.getDataVersion() != rememberedVersion) {
         pages.invalidate();
       }
       committed = attributes;
       maps.clear();
     }
-  }
-
-  private boolean showsOtherWriters(Attributes newer) {
-    boolean lastIsOther = newer.getLastWriter().getSession() != session;
-    if (isKnown()) {
-      return lastIsOther || newer.getDataVersion() > dataVersion() + 1;
-    }
-    // This mount may have appended before an earlier state of the file was dropped.
-    return lastIsOther
-        && newer.getAppendersList().stream().anyMatch(one -> one.getSession() == session);
   }
 
   /**

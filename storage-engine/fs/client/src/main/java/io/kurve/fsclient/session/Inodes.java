@@ -12,11 +12,13 @@ import io.kurve.fsprotocol.v1.InodeRef;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -38,6 +40,7 @@ public final class Inodes {
   private final Map<Long, FileState> used = new HashMap<>();
   private final SequencedMap<Long, FileState> idle = new LinkedHashMap<>();
   private final PageVersions displaced = new PageVersions();
+  private final SequencedSet<Long> displacedWithOtherWriters = new LinkedHashSet<>();
 
   public Inodes(Session session, Ledger ledger, Lifetime lifetime, ClientMetrics metrics) {
     this.session = session;
@@ -52,14 +55,16 @@ public final class Inodes {
     synchronized (ledger) {
       FileState file =
           used.computeIfAbsent(
-              inode,
-              _ ->
-                  Objects.requireNonNullElseGet(
-                      idle.remove(inode),
-                      () -> new FileState(inode, session.id(), displaced.remove(inode))));
+              inode, _ -> Objects.requireNonNullElseGet(idle.remove(inode), () -> restore(inode)));
       file.users++;
       return file;
     }
+  }
+
+  private FileState restore(long inode) {
+    FileState file = new FileState(inode, session.id(), displaced.remove(inode));
+    file.hasOtherWriters = displacedWithOtherWriters.remove(inode);
+    return file;
   }
 
   public void unpin(FileState file) {
@@ -92,6 +97,12 @@ public final class Inodes {
     FileState oldest = idle.pollFirstEntry().getValue();
     if (oldest.versionOfPages() != FileState.NO_VERSION) {
       displaced.put(oldest.inode, oldest.versionOfPages());
+    }
+    if (oldest.hasOtherWriters) {
+      displacedWithOtherWriters.addLast(oldest.inode);
+      if (displacedWithOtherWriters.size() > MOST_IDLE) {
+        displacedWithOtherWriters.removeFirst();
+      }
     }
   }
 

@@ -113,10 +113,10 @@ final class AppendTest {
       Open ofB = log(b);
       int flags = O_RDWR | O_APPEND | FileOperations.NEEDS_PAGES;
       Open ofA = a.open("log", flags);
-      appendAndSync(a, ofA, 0);
-      b.write(ofB, 0, new byte[pageEnd - 3]);
+      b.write(ofB, 0, new byte[pageEnd - 2]);
       b.fsync(ofB);
       if (reopened) {
+        a.close(a.open("log", O_RDWR));
         a.close(ofA);
         a.displaceClosedFiles();
         ofA = a.open("log", flags);
