@@ -47,7 +47,7 @@ final class WarmupsTest {
 
   @ParameterizedTest
   @CsvSource({"9, 1", "10, 2"})
-  void aResultIsReportedOnceAndNeverToALaterCommand(int secondsWithoutPoll, long run)
+  void aResultIsReportedOnceAndOnlyWithinTenSecondsOfAPoll(int secondsWithoutPoll, long run)
       throws InterruptedException {
     assertThat(warmups.poll(PATH).done()).isFalse();
     nanos.addAndGet(Duration.ofHours(1).toNanos());
