@@ -124,16 +124,26 @@ public final class FileState {
   /** Replies may be handled out of order, so only a higher data version counts. */
   void observe(Attributes attributes) {
     if (attributes.getDataVersion() > dataVersion()) {
-      hasOtherWriters |=
-          isKnown()
-              && (attributes.getDataVersion() > dataVersion() + 1
-                  || attributes.getLastWriter().getSession() != session);
+      hasOtherWriters |= showsOtherWriters(attributes);
       if (isKnown() || attributes.getDataVersion() != rememberedVersion) {
         pages.invalidate();
       }
       committed = attributes;
       maps.clear();
     }
+  }
+
+  private boolean showsOtherWriters(Attributes newer) {
+    boolean lastIsOther = newer.getLastWriter().getSession() != session;
+    if (isKnown()) {
+      return lastIsOther || newer.getDataVersion() > dataVersion() + 1;
+    }
+    // This mount may have read the file or appended to it before an earlier state was dropped.
+    boolean readEarlier =
+        rememberedVersion != NO_VERSION && rememberedVersion < newer.getDataVersion();
+    boolean appendedEarlier =
+        newer.getAppendersList().stream().anyMatch(one -> one.getSession() == session);
+    return lastIsOther && (readEarlier || appendedEarlier);
   }
 
   /**

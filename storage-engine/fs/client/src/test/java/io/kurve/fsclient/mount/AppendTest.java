@@ -104,19 +104,40 @@ final class AppendTest {
     }
   }
 
+  /** Except in the first case, the mount has since closed the file and dropped its state. */
+  enum EarlierUse {
+    STILL_OPEN,
+    OPENED,
+    APPENDED,
+    SAW_THE_WRITE
+  }
+
   @ParameterizedTest
-  @CsvSource({"4096, false", "4194304, false", "4096, true"})
-  void anAppendThatTheKernelSplitsStaysWhole(int pageEnd, boolean reopened) {
+  @CsvSource({
+    "4096, STILL_OPEN",
+    "4194304, STILL_OPEN",
+    "4096, OPENED",
+    "4096, APPENDED",
+    "4096, SAW_THE_WRITE"
+  })
+  void anAppendThatTheKernelSplitsStaysWhole(int pageEnd, EarlierUse use) {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost a = fs.mount("a");
       TestHost b = fs.mount("b");
       Open ofB = log(b);
       int flags = O_RDWR | O_APPEND | FileOperations.NEEDS_PAGES;
       Open ofA = a.open("log", flags);
-      b.write(ofB, 0, new byte[pageEnd - 2]);
+      int missing = pageEnd - 2;
+      if (use == EarlierUse.APPENDED) {
+        appendAndSync(a, ofA, 0);
+        missing--;
+      }
+      b.write(ofB, 0, new byte[missing]);
       b.fsync(ofB);
-      if (reopened) {
+      if (use == EarlierUse.SAW_THE_WRITE) {
         a.close(a.open("log", O_RDWR));
+      }
+      if (use != EarlierUse.STILL_OPEN) {
         a.close(ofA);
         a.displaceClosedFiles();
         ofA = a.open("log", flags);
