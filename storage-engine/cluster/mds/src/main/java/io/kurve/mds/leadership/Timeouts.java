@@ -13,6 +13,8 @@ public final class Timeouts {
   private Timeouts() {}
 
   /**
+   * A wait that times out leaves nothing in the stage, so callers may wait for it again for days.
+   *
    * @param stage ends on the loop
    * @param tooLong what he is told when the time is up
    */
@@ -30,13 +32,24 @@ public final class Timeouts {
                 boolean _ = answer.completeExceptionally(tooLong.get());
               }
             });
+    CompletableFuture<T> awaited = stage.toCompletableFuture();
+    // Unlike other dependents, anyOf removes itself from a stage that has not ended.
     var _ =
-        stage.whenComplete((value, failure) -> {
-          timer.cancel();
-          boolean _ =
-              failure == null ? answer.complete(value) : answer.completeExceptionally(failure);
-        });
+        CompletableFuture.anyOf(awaited, answer)
+            .whenComplete((_, _) -> {
+              timer.cancel();
+              if (awaited.isDone()) {
+                copyOutcome(awaited, answer);
+              }
+            });
     return answer;
+  }
+
+  private static <T> void copyOutcome(CompletableFuture<T> from, CompletableFuture<T> to) {
+    var _ =
+        from.whenComplete((value, failure) -> {
+          boolean _ = failure == null ? to.complete(value) : to.completeExceptionally(failure);
+        });
   }
 
   /** Ends on the loop with another thread's answer, or with DEADLINE_EXCEEDED. */

@@ -15,7 +15,6 @@ import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.leadership.Timeouts;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.MetastoreBehind;
 import java.time.Duration;
@@ -336,13 +335,10 @@ public final class AttachmentTakeover {
     if (before.isEmpty()) {
       return context.gate().read(() -> checked(opened));
     }
-    CompletableFuture<Void> fenced =
-        CompletableFuture.allOf(
+    return CompletableFuture.allOf(
             before.stream()
-                .map(id -> fencing.carryOn(id).toCompletableFuture())
-                .toArray(CompletableFuture[]::new));
-    return Timeouts.within(
-            context.loop(), context.timings().deadline(), fenced, () -> late(opened, before))
+                .map(id -> fencing.awaitSoon(id, () -> late(opened, before)).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
         .thenCompose(_ -> context.gate().read(() -> checked(opened)));
   }
 

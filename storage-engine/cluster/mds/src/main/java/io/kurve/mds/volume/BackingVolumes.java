@@ -222,7 +222,7 @@ public final class BackingVolumes {
   public void continueFences(VolumeId id) {
     entries(id).stream()
         .filter(AttachmentEntry::fencing)
-        .forEach(entry -> context.background(fencing.carryOn(entry.id())));
+        .forEach(entry -> fencing.carryOn(entry.id()));
   }
 
   /** Hands the volume to {@link Purge}. */

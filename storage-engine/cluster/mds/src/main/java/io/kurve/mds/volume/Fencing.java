@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,14 +54,20 @@ public final class Fencing {
     this.leases = leases;
   }
 
-  /** Ends when the attachment is fenced; at once if it is already. */
-  CompletionStage<Void> fence(AttachmentId attachment) {
-    return context.gate().write(() -> decide(attachment)).thenCompose(_ -> carryOn(attachment));
+  /** Ends when the attachment is fenced, or with UNAVAILABLE if that takes too long for a call. */
+  CompletionStage<Void> fenceSoon(AttachmentId attachment) {
+    Supplier<KurveException> late = () -> late(attachment);
+    return soon(
+        context
+            .gate()
+            .write(() -> decide(attachment))
+            .thenCompose(_ -> awaitSoon(attachment, late)),
+        late);
   }
 
   /** Goes on with all that the records say is being fenced. */
   public void resume() {
-    beingFenced(_ -> true).forEach(attachment -> context.background(carryOn(attachment)));
+    beingFenced(_ -> true).forEach(this::carryOn);
   }
 
   private List<AttachmentId> beingFenced(Predicate<VolumeId> volumes) {
@@ -72,18 +79,23 @@ public final class Fencing {
         .toList();
   }
 
-  /** Ends when the begun fences of these volumes are committed, or as {@link #soon} does. */
+  /** Ends when the begun fences of these volumes are committed, or as {@link #fenceSoon} does. */
   public CompletionStage<Void> awaitSoon(Predicate<VolumeId> volumes) {
     return CompletableFuture.allOf(
         beingFenced(volumes).stream()
-            .map(attachment -> soon(attachment, carryOn(attachment)).toCompletableFuture())
+            .map(attachment -> awaitSoon(attachment, () -> late(attachment)).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Ends with UNAVAILABLE if the attachment's fence takes longer than a call may. */
-  CompletionStage<Void> soon(AttachmentId attachment, CompletionStage<Void> fence) {
-    return Timeouts.within(
-        context.loop(), context.timings().deadline(), fence, () -> late(attachment));
+  /**
+   * Ends when a begun fence is committed, or with {@code late} if that takes too long for a call.
+   */
+  CompletionStage<Void> awaitSoon(AttachmentId attachment, Supplier<KurveException> late) {
+    return soon(sharedFence(attachment), late);
+  }
+
+  private CompletionStage<Void> soon(CompletionStage<Void> fence, Supplier<KurveException> late) {
+    return Timeouts.within(context.loop(), context.timings().deadline(), fence, late);
   }
 
   private KurveException late(AttachmentId attachment) {
@@ -131,8 +143,13 @@ public final class Fencing {
         : Decision.reply(true);
   }
 
-  /** Ends when it is fenced; the record says already that it is being fenced. */
-  CompletionStage<Void> carryOn(AttachmentId attachment) {
+  /** Goes on with a fence that the record says has begun. */
+  void carryOn(AttachmentId attachment) {
+    var _ = sharedFence(attachment);
+  }
+
+  /** Can take days, and keeps its dependents until then. Only {@link #soon} may wait for it. */
+  private CompletionStage<Void> sharedFence(AttachmentId attachment) {
     Optional<VolumeId> volume = attachmentTable.volumeOf(attachment);
     if (volume.isEmpty()) {
       return CompletableFuture.completedStage(null);

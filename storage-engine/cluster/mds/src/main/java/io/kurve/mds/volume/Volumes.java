@@ -222,7 +222,7 @@ public final class Volumes implements VolumeAdmin {
           behind.check(attachment);
           return attachment;
         })
-        .thenCompose(id -> fencing.soon(id, fencing.fence(id)));
+        .thenCompose(fencing::fenceSoon);
   }
 
   /**
