@@ -92,9 +92,8 @@ final class AssignedFileSystem {
     nextReport.getAndSet(new CompletableFuture<>()).complete(true);
     served.flatMap(OpenFileSystem::bucket).ifPresent(notices::refreshIfDue);
     return served
-        .map(OpenFileSystem::report)
-        .orElseGet(() -> CompletableFuture.completedFuture(unserved))
-        .thenApply(report -> report.withNotices(notices.known()));
+        .map(open -> open.report(notices))
+        .orElseGet(() -> CompletableFuture.completedFuture(unserved.withNotices(notices.known())));
   }
 
   void stop() {

@@ -11,7 +11,6 @@ import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.Gauge;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,20 +21,18 @@ import java.util.function.Function;
 
 /** The file systems that the MDS has assigned to this metaserver. One thread changes the set. */
 final class Assignments implements MetaserverEndpoint.Served {
-  /** A stalled file system must not delay a heartbeat until the MDS takes all others away. */
-  private static final Duration REPORT_DEADLINE = Duration.ofSeconds(1);
-
   private final Resources resources;
   private final Loops loops;
   private final Gauge serving;
   private final Gauge overdue;
-  private final LateReports late = new LateReports();
+  private final LateReports late;
   private final Map<Long, AssignedFileSystem> all = new ConcurrentHashMap<>();
   private final Map<Long, EventLoop> loopOf = new HashMap<>();
 
   Assignments(Resources resources, Loops loops, CollectorRegistry registry) {
     this.resources = resources;
     this.loops = loops;
+    this.late = new LateReports(resources.ports()::nanoTime, resources.ports()::ends);
     this.serving =
         Gauge.build("kurve_metaserver_file_systems", "File systems that this metaserver serves.")
             .register(registry);
@@ -69,13 +66,7 @@ final class Assignments implements MetaserverEndpoint.Served {
   Map<AssignmentId, Report> reports() {
     Map<AssignmentId, CompletableFuture<Report>> asked = new HashMap<>();
     all.values().forEach(one -> asked.put(one.id(), one.report()));
-    var _ =
-        resources
-            .ports()
-            .ends(
-                CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new)),
-                REPORT_DEADLINE);
-    Map<AssignmentId, Report> reports = late.settle(asked, resources.ports().nanoTime());
+    Map<AssignmentId, Report> reports = late.settle(asked);
     serving.set((double) reports.values().stream().filter(Report::serving).count());
     overdue.set(
         (double)

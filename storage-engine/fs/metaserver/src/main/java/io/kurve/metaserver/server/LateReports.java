@@ -7,6 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * Stands in for the reports that miss a heartbeat. A short delay is no problem: the MDS would take
@@ -15,10 +18,26 @@ import java.util.concurrent.CompletableFuture;
 final class LateReports {
   private static final Duration TOLERATED = Duration.ofSeconds(10);
 
+  /** A stalled file system must not delay a heartbeat until the MDS takes all others away. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+  private final LongSupplier nanoTime;
+  private final BiConsumer<CompletionStage<?>, Duration> awaitEnd;
   private final Map<AssignmentId, Long> lateSinceNanos = new HashMap<>();
 
-  Map<AssignmentId, Report> settle(
-      Map<AssignmentId, CompletableFuture<Report>> asked, long nowNanos) {
+  LateReports(LongSupplier nanoTime, BiConsumer<CompletionStage<?>, Duration> awaitEnd) {
+    this.nanoTime = nanoTime;
+    this.awaitEnd = awaitEnd;
+  }
+
+  /** Waits for the reports, and replaces those that are late. */
+  Map<AssignmentId, Report> settle(Map<AssignmentId, CompletableFuture<Report>> asked) {
+    // A report can stall for days, and each heartbeat's allOf would stay attached to it.
+    long endNanos = nanoTime.getAsLong() + MAX_WAIT.toNanos();
+    for (CompletableFuture<Report> report : asked.values()) {
+      awaitEnd.accept(report, Duration.ofNanos(Math.max(0, endNanos - nanoTime.getAsLong())));
+    }
+    long nowNanos = nanoTime.getAsLong();
     lateSinceNanos.keySet().retainAll(asked.keySet());
     Map<AssignmentId, Report> reports = new HashMap<>();
     asked.forEach((id, report) -> {

@@ -429,7 +429,7 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   /** Never fails. Asks no second time while the store has not answered. */
-  CompletableFuture<Report> report() {
+  CompletableFuture<Report> report(BucketNotices notices) {
     if (report.isDone()) {
       long pause = admission.confirmedPause();
       Empty empty = Empty.getDefaultInstance();
@@ -447,6 +447,7 @@ final class OpenFileSystem implements AutoCloseable {
                   loop)
               .thenApply(this::withOverduePoint)
               .exceptionally(failure -> Report.failed(Namespace.explained(failure)))
+              .thenApply(known -> known.withNotices(notices.known()))
               .toCompletableFuture();
     }
     return report;
