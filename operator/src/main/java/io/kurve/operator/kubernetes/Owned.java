@@ -47,7 +47,8 @@ public final class Owned {
   private record Listing(SortedMap<String, HasMetadata> byName, Set<String> deleted) {}
 
   /**
-   * @param generations by kind and name, of what this process has applied; outlives the pass
+   * @param generations by cluster, kind and name, of what this process has applied; outlives the
+   *     pass
    */
   public Owned(
       KubernetesClient client, String namespace, String cluster, Map<String, Long> generations) {
@@ -84,13 +85,25 @@ public final class Owned {
   }
 
   private <T extends HasMetadata> Listing read(Class<T> kind) {
+    // Taken before the list, which may lack what another thread applies meanwhile.
+    String prefix = key(kind, "");
+    List<String> applied =
+        generations.keySet().stream().filter(key -> key.startsWith(prefix)).toList();
     SortedMap<String, HasMetadata> byName = new TreeMap<>();
     Pages.stream(
             Namespaced.class.isAssignableFrom(kind)
                 ? client.resources(kind).inNamespace(namespace).withLabel(CLUSTER, cluster)
                 : patientClient().resources(kind).withLabel(CLUSTER, cluster))
         .forEach(object -> byName.put(name(object), object));
+    // Kubernetes deletes some objects itself, such as the Jobs of a deleted restore.
+    applied.stream()
+        .filter(key -> !byName.containsKey(key.substring(prefix.length())))
+        .forEach(generations::remove);
     return new Listing(byName, new HashSet<>());
+  }
+
+  private String key(Class<?> kind, String name) {
+    return cluster + "/" + kind.getSimpleName() + "/" + name;
   }
 
   /** To fill one page, the API server may have to decode the PersistentVolumes of all claims. */
@@ -115,7 +128,7 @@ public final class Owned {
   public <T extends HasMetadata> void apply(Class<T> kind, ObjectNode manifest) {
     String name = manifest.at("/metadata/name").asText();
     String digest = digest(manifest.toString());
-    String key = kind.getSimpleName() + "/" + name;
+    String key = key(kind, name);
     boolean same =
         named(kind, name)
             .filter(there -> digest.equals(there.getMetadata().getAnnotations().get(DIGEST)))
@@ -137,7 +150,7 @@ public final class Owned {
 
   public void delete(HasMetadata object) {
     client.resource(object).delete();
-    generations.remove(object.getClass().getSimpleName() + "/" + name(object));
+    generations.remove(key(object.getClass(), name(object)));
     Optional.ofNullable(listings.get(object.getClass()))
         .ifPresent(listing -> listing.deleted().add(name(object)));
   }

@@ -2,6 +2,9 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.kurve.operator.api.ClusterConditions;
@@ -10,7 +13,9 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -83,6 +88,29 @@ class RequestCountsApiTest extends RestoreFixture {
     assertThat(lists(requests, "statefulsets")).isZero();
     assertThat(owned.named(StatefulSet.class, names.getFirst())).isEmpty();
     assertThat(owned.of(StatefulSet.class, PodRole.CHUNKSERVER)).isEmpty();
+  }
+
+  @Test
+  void anObjectThatKubernetesDeletedIsForgotten() {
+    Map<String, Long> generations = new HashMap<>();
+    Function<String, Owned> pass =
+        cluster -> new Owned(world.context.client(), world.name, cluster, generations);
+    pass.apply(world.name).apply(ConfigMap.class, configMap("kept"));
+    pass.apply("other").apply(ConfigMap.class, configMap("other"));
+    Map<String, Long> before = Map.copyOf(generations);
+    pass.apply(world.name).apply(ConfigMap.class, configMap("collected"));
+    world.admin.configMaps().inNamespace(world.name).withName("collected").delete();
+
+    assertThat(pass.apply(world.name).named(ConfigMap.class, "collected")).isEmpty();
+
+    assertThat(generations).hasSize(2).isEqualTo(before);
+  }
+
+  private static ObjectNode configMap(String name) {
+    ObjectNode manifest =
+        JsonNodeFactory.instance.objectNode().put("apiVersion", "v1").put("kind", "ConfigMap");
+    manifest.withObject("/metadata").put("name", name);
+    return manifest;
   }
 
   @Test
