@@ -53,6 +53,7 @@ public final class Mounter {
   private final MountDeposit.Store store;
   private final Mounts clients;
   private final Backends backends;
+  private final AbandonedOpenings abandoned = new AbandonedOpenings();
 
   public Mounter(String host, Kernel kernel, Mounts clients, Backends backends) throws IOException {
     this.host = host;
@@ -73,6 +74,7 @@ public final class Mounter {
   }
 
   HostedMount mount(String fileSystem, Backends.Found found, MountPlace place) throws IOException {
+    abandoned.requireBelowLimit(found.id(), fileSystem);
     AttachmentId id = MountDeposit.newId(new SecureRandom());
     MountSettings settings =
         new MountSettings(
@@ -83,7 +85,7 @@ public final class Mounter {
             found.mode(),
             place.addedTo(found.address()));
     Backend backend = backends.connect(settings.notes());
-    Mount client = openSession(settings, backend);
+    Mount client = openSession(found.id(), settings, backend);
     try {
       return mountSession(id, found.id(), client, backend);
     } catch (IOException | RuntimeException e) {
@@ -101,7 +103,7 @@ public final class Mounter {
   }
 
   /** If this fails, it closes the backend, but only after a session that opens late is closed. */
-  private Mount openSession(MountSettings settings, Backend backend) {
+  private Mount openSession(long fileSystemId, MountSettings settings, Backend backend) {
     CompletableFuture<Mount> opening =
         Waiting.start(
             "opening a session with " + settings.fileSystem(),
@@ -114,6 +116,7 @@ public final class Mounter {
     if (ended) {
       return opening.join();
     }
+    abandoned.add(fileSystemId, opening);
     throw new KurveException(
         ErrorCode.UNAVAILABLE,
         "no metaserver of file system %s answered within %d s"
