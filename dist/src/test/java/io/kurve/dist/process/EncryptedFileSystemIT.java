@@ -118,6 +118,7 @@ final class EncryptedFileSystemIT {
 
     assertThat(file).hasContent(content);
     assertThat(filesWith(playground, SECRET)).isEmpty();
+    playground.awaitCommands("host-1");
     playground.json("fs", "unmount", mount.toString(), "--force");
     proxy.heal();
     playground.json("fs", "delete", "back", "--retention", "0", "--force");

@@ -70,8 +70,7 @@ final class EncryptedVolumeIT {
     image.assertIsOn(device);
 
     Files.move(aside, masterKey);
-    // The new host serves its devices before it takes commands.
-    playground.upAgain();
+    playground.awaitCommands("host-1");
   }
 
   private static void attachTheCloneWithBadKeys(TestPlayground playground) throws Exception {

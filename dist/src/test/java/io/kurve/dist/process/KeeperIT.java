@@ -127,6 +127,7 @@ final class KeeperIT {
     System.out.println("the detach whose host was killed: " + detached.err());
     Deadline.await("it is written", () -> !writesOut(device));
     Shell.run("cmp", "-n", "4096", Shell.ROOT.resolve("README.md").toString(), device).ok();
+    playground.awaitCommands("host-1");
     playground.kurve("volume", "detach", "demo").ok();
     playground.kurve("volume", "attach", "demo").ok();
     Path again = Path.of(playground.device());
@@ -154,6 +155,7 @@ final class KeeperIT {
     assertThat(Shell.await(writer).err()).contains("Input/output error");
     Result read = Shell.run("dd", "if=" + device, "of=/dev/null", "count=1", "iflag=direct");
     assertThat(read.exit()).isNotZero();
+    playground.awaitCommands("host-1");
     playground.kurve("volume", "attach", "demo").ok();
     Shell.run("dd", "if=" + playground.device(), "of=/dev/null", "count=1", "iflag=direct").ok();
   }

@@ -27,6 +27,7 @@ final class RateLimitIT {
         awaitThrottled(playground);
         TestPlayground.kill9(playground.handle("host-1"));
         new Written(device).awaitProgress();
+        playground.awaitCommands("host-1");
         playground.kurve("volume", "limit", "demo", "--iops", "0").ok();
       }
 

@@ -304,6 +304,7 @@ class S3FileSystemIT {
           .hasMessageContaining("No space left");
       playground.kill9("host-1");
       assertHolds(files.one().resolve("answered"), answered);
+      playground.awaitCommands("host-1");
       awaitReason("CACHE_DISK_FULL");
       proxy.heal();
       // Each of its writes of 8 KiB fits into the space that the uploads before it free.

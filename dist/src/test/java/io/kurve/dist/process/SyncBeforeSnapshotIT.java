@@ -64,6 +64,7 @@ final class SyncBeforeSnapshotIT {
 
       assertThat(playground.kurve("snapshot", "create", "demo@after").ok().err())
           .doesNotContain("not synced");
+      playground.awaitCommands("host-1");
       playground.unmount();
       playground.kurve("volume", "create", "restored", "--from", "demo@after").ok();
       assertThat(read(playground, "restored", "file")).hasSize(text.length() + 1).endsWith("xy");

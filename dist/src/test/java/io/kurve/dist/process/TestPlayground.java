@@ -11,10 +11,13 @@ import io.kurve.testkit.object.S3TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.SocketException;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -256,6 +259,21 @@ final class TestPlayground implements AutoCloseable {
   void awaitWhole() throws Exception {
     awaitHealth("ok");
     assertThat(status().get("processes")).allMatch(process -> process.get("pid").isNumber());
+  }
+
+  /** A new volume host serves its devices and mounts first, and takes commands a moment later. */
+  void awaitCommands(String host) throws Exception {
+    UnixDomainSocketAddress socket =
+        UnixDomainSocketAddress.of(directory().resolve(host + "/run/api.sock"));
+    Deadline.await(
+        host + " takes commands",
+        () -> {
+          try (SocketChannel _ = SocketChannel.open(socket)) {
+            return true;
+          } catch (SocketException notListening) {
+            return false;
+          }
+        });
   }
 
   Set<Long> pids() throws Exception {
