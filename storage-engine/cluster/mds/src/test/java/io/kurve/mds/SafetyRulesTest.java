@@ -491,20 +491,23 @@ class SafetyRulesTest {
         .forEach(copyset -> assertThat(copyset.admits(volume.id(), opened.attachment())).isFalse());
   }
 
-  /**
-   * Cut off all along the time between two keep-alives: once it is asked before it has resigned.
-   */
+  /** A stopped leader finds the request before the timer that would make it resign. */
   @ParameterizedTest
-  @ValueSource(ints = {0, 250, 500})
-  void rule25ALeaderPastItsLeaseAnswersNothingNotEvenReads(int laterMillis) {
+  @ValueSource(booleans = {true, false})
+  void rule25ALeaderPastItsLeaseAnswersNothingNotEvenReads(boolean stopped) {
+    Duration pastLease = Duration.ofMillis(2600);
     cluster.create("v", GIB);
-    cluster.run(Duration.ofMillis(laterMillis));
     assertThat(cluster.await(cluster.mds.services().volumes().info("v")).volume().name())
         .isEqualTo("v");
-    cluster.session.cutOff(true);
-    cluster.run(Duration.ofMillis(2600));
-    assertThat(cluster.refusal(cluster.mds.services().volumes().info("v")).code())
-        .isEqualTo(ErrorCode.NOT_LEADER);
+    if (!stopped) {
+      cluster.session.cutOff(true);
+      cluster.run(pastLease);
+    }
+    CompletionStage<?> read = cluster.mds.services().volumes().info("v");
+    if (stopped) {
+      cluster.loop.freeze(pastLease);
+    }
+    assertThat(cluster.refusal(read).code()).isEqualTo(ErrorCode.NOT_LEADER);
   }
 
   @Test

@@ -59,6 +59,11 @@ public final class ManualEventLoop implements EventLoop {
     nowNanos = target;
   }
 
+  /** Moves time forward and runs nothing, as in a process that is stopped. */
+  public void freeze(Duration time) {
+    nowNanos += time.toNanos();
+  }
+
   /** Jumps to the next pending task and runs all that is due then; false when nothing pends. */
   public boolean runNext() {
     Pending next = queue.peek();
