@@ -34,6 +34,22 @@ final class ExampleScriptTest {
   }
 
   @Test
+  void theCopiesOfTheMetadataMayLagButNotBeMissing() throws Exception {
+    String shown = "metadata copies: on 3 disks, current\n";
+    assertThat(compare(shown, "metadata copies: on 3 disks, not current yet\n").exit()).isZero();
+    assertThat(compare(shown, "").exit()).isNotZero();
+  }
+
+  @Test
+  void anOutdatedBlockStopsNoLaterOneAndHasItsOwnStatus() throws Exception {
+    String page =
+        "```console old\n$ echo new\n```\n```sh make\ntouch made\n```\n```sh fail\nexit 3\n```\n";
+    assertThat(run(page, "", "old make").exit()).isEqualTo(3);
+    assertThat(folder.resolve("made")).exists();
+    assertThat(run(page, "", "old fail").exit()).isEqualTo(1);
+  }
+
+  @Test
   void aShortenedTranscriptNeedsOnlyItsOwnLines() throws Exception {
     assertThat(compare("one\n...\n", "one\ntwo\n").exit()).isZero();
     assertThat(compare("one\n...\n", "two\n").exit()).isNotZero();
