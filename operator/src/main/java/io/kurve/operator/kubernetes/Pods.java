@@ -2,10 +2,13 @@ package io.kurve.operator.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateRunning;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -54,14 +57,28 @@ public final class Pods {
         .toList();
   }
 
-  /** How its container ended last, if it has. */
+  /** How a container of the pod last ended, unless the pod has been ready since. */
   public static Optional<ContainerStateTerminated> lastEnd(Pod pod) {
     return pod.getStatus().getContainerStatuses().stream()
+        .filter(one -> !hasBeenReadySinceStart(pod, one))
         .flatMap(one -> Stream.of(one.getState(), one.getLastState()))
         .filter(Objects::nonNull)
         .map(ContainerState::getTerminated)
         .filter(Objects::nonNull)
         .findFirst();
+  }
+
+  /** Kubernetes shows a container's previous end for as long as the pod exists. */
+  private static boolean hasBeenReadySinceStart(Pod pod, ContainerStatus container) {
+    Optional<Instant> started =
+        Optional.ofNullable(container.getState().getRunning())
+            .map(ContainerStateRunning::getStartedAt)
+            .map(Instant::parse);
+    return started.isPresent()
+        && pod.getStatus().getConditions().stream()
+            .filter(one -> one.getType().equals("Ready"))
+            .flatMap(one -> Stream.ofNullable(one.getLastTransitionTime()))
+            .anyMatch(changed -> Instant.parse(changed).isAfter(started.get()));
   }
 
   /** Why a pod is not ready: its final log lines, or else what Kubernetes waits for. */

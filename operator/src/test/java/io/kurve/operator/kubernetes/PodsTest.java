@@ -24,4 +24,23 @@ class PodsTest {
     assertThat(Pods.trouble(new KubernetesSerialization().unmarshal(yaml, Pod.class)))
         .endsWith(cause);
   }
+
+  @ParameterizedTest
+  @CsvSource({"11:59:58, true", "12:00:00, true", "12:09:00, false"})
+  void anEndCountsOnlyUntilThePodHasBeenReadyAgain(String notReadySince, boolean counts) {
+    String yaml =
+        """
+        metadata: {name: server}
+        status:
+          conditions: [{type: Ready, status: 'False', lastTransitionTime: '2020-01-02T%sZ'}]
+          containerStatuses:
+            - state: {running: {startedAt: '2020-01-02T12:00:00Z'}}
+              lastState: {terminated: {reason: Error, exitCode: 3, message: the last log line}}
+        """
+            .formatted(notReadySince);
+    Pod pod = new KubernetesSerialization().unmarshal(yaml, Pod.class);
+
+    assertThat(Pods.lastEnd(pod).isPresent()).isEqualTo(counts);
+    assertThat(Pods.trouble(pod)).endsWith(counts ? "the last log line" : "its node is down");
+  }
 }
