@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 
 /** What a pod's status says. */
 public final class Pods {
+  private static final int EXIT_BY_SIGKILL = 137;
 
   private Pods() {}
 
@@ -81,7 +82,7 @@ public final class Pods {
             .anyMatch(changed -> Instant.parse(changed).isAfter(started.get()));
   }
 
-  /** Why a pod is not ready: its final log lines, or else what Kubernetes waits for. */
+  /** Why a pod is not ready: how its process ended, or else what Kubernetes waits for. */
   public static String trouble(Pod pod) {
     Stream<String> waiting =
         Stream.concat(
@@ -94,15 +95,8 @@ public final class Pods {
         pod.getStatus().getConditions().stream()
             .filter(one -> one.getType().equals("PodScheduled"))
             .map(PodCondition::getMessage);
-    Stream<String> finalLogLines =
-        lastEnd(pod).stream()
-            // A container that went down with its node has logged nothing about the cause.
-            .filter(end -> !"Unknown".equals(end.getReason()))
-            .map(ContainerStateTerminated::getMessage)
-            .filter(Objects::nonNull)
-            .flatMap(text -> text.strip().lines().reduce((_, last) -> last).stream());
     String why =
-        Stream.of(finalLogLines, waiting, unscheduled)
+        Stream.of(lastEnd(pod).flatMap(Pods::cause).stream(), waiting, unscheduled)
             .flatMap(Function.identity())
             .filter(Objects::nonNull)
             .findFirst()
@@ -111,6 +105,19 @@ public final class Pods {
         + Owned.name(pod)
         + " is not ready: "
         + (pod.isMarkedForDeletion() ? "it is stopping" : why);
+  }
+
+  /** A process that was killed, or went down with its node, has logged nothing about the cause. */
+  private static Optional<String> cause(ContainerStateTerminated end) {
+    if ("OOMKilled".equals(end.getReason())) {
+      return Optional.of("the kernel killed its process for lack of memory");
+    }
+    if ("Error".equals(end.getReason()) && Objects.equals(end.getExitCode(), EXIT_BY_SIGKILL)) {
+      return Optional.of("its process was killed");
+    }
+    return Optional.ofNullable(end.getMessage())
+        .filter(_ -> !"Unknown".equals(end.getReason()))
+        .flatMap(text -> text.strip().lines().reduce((_, last) -> last));
   }
 
   public static Set<String> nodesOf(List<Pod> pods) {

@@ -9,17 +9,22 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PodsTest {
   @ParameterizedTest
-  @CsvSource({"Error, the last log line", "Unknown, its node is down"})
-  void theLastLogLineIsTheCauseUnlessTheNodeWentDown(String reason, String cause) {
+  @CsvSource({
+    "Error, 1, the last log line",
+    "Error, 137, its process was killed",
+    "OOMKilled, 137, for lack of memory",
+    "Unknown, 255, its node is down"
+  })
+  void theLastLogLineIsTheCauseOnlyIfTheProcessExited(String reason, int exitCode, String cause) {
     String yaml =
         """
         metadata: {name: server}
         status:
           containerStatuses:
             - state: {running: {}}
-              lastState: {terminated: {reason: %s, message: the last log line}}
+              lastState: {terminated: {reason: %s, exitCode: %d, message: the last log line}}
         """
-            .formatted(reason);
+            .formatted(reason, exitCode);
 
     assertThat(Pods.trouble(new KubernetesSerialization().unmarshal(yaml, Pod.class)))
         .endsWith(cause);

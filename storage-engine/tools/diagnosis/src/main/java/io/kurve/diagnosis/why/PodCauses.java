@@ -6,6 +6,8 @@ import java.util.stream.Stream;
 
 /** Why one of a cluster's pods is not ready. */
 record PodCauses(Inventory inventory, Resource cluster) {
+  private static final int EXIT_BY_SIGKILL = 137;
+
   Cause of(Resource pod) {
     return obstacle(pod)
         .orElse(
@@ -69,18 +71,35 @@ record PodCauses(Inventory inventory, Resource cluster) {
 
   private static Cause notRunning(Resource pod, Resource container) {
     boolean waits = container.has("/state/waiting");
+    String end = waits ? "/lastState/terminated" : "/state/terminated";
+    String reason = container.text(end + "/reason");
+    String describe = pod.kubectl("describe pod " + pod.name());
+    // A process that was killed, or went down with its node, has logged nothing about the cause.
+    if (reason.equals("OOMKilled")) {
+      return new Cause(
+          "the kernel killed its process for lack of memory",
+          "raise the pod's memory request and any limit, or free memory on its node (docs/start/sizing.md); see "
+              + describe);
+    }
+    if (reason.equals("Error") && container.number(end + "/exitCode") == EXIT_BY_SIGKILL) {
+      return new Cause(
+          "its process was killed",
+          "if this recurs, look for a lack of memory in the node's kernel log, and for a failed probe in "
+              + describe);
+    }
     return container
-        .text(waits ? "/lastState/terminated/message" : "/state/terminated/message")
+        .text(end + "/message")
         .strip()
         .lines()
         .reduce((_, last) -> last)
+        .filter(_ -> !reason.equals("Unknown"))
         .map(line -> Cause.quoting(line, "see " + logs(pod, waits ? " --previous" : "")))
         .orElseGet(() ->
             Cause.quoting(
                 container.text(
                     "/state/waiting/message",
                     container.text("/state/waiting/reason", "it has exited")),
-                "see " + pod.kubectl("describe pod " + pod.name())));
+                "see " + describe));
   }
 
   static String logs(Resource pod, String options) {

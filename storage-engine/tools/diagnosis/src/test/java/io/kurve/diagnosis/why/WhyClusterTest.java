@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Faults of nodes, disks, etcd and S3. */
 class WhyClusterTest extends KubernetesFixture {
@@ -97,6 +99,25 @@ class WhyClusterTest extends KubernetesFixture {
     assertThat(codes(why())).containsExactly("DISK_OFFLINE");
     assertThat(first().text()).endsWith("pod chunkserver-3 is not ready: \"OutOfMemoryError\"");
     assertThat(first().cure()).contains("logs chunkserver-3 --container kurve --previous");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "OOMKilled, 137, for lack of memory, memory request",
+    "Error, 137, its process was killed, kernel log",
+    "Unknown, 255, CrashLoopBackOff, describe pod chunkserver-3"
+  })
+  void aKilledChunkserverIsNotExplainedByItsLastLine(
+      String reason, int exitCode, String cause, String remedy) throws IOException {
+    change("Pod/chunkserver-3", NOT_READY);
+    change(
+        "Pod/chunkserver-3",
+        "{status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {reason: %s, exitCode: %d, message: unrelated}}}]}}"
+            .formatted(reason, exitCode));
+    mdsReports("DISK_OFFLINE", DISK3, "was last seen 50 s ago", "start its chunkserver");
+
+    assertThat(first().text()).contains(cause).doesNotContain("unrelated");
+    assertThat(first().cure()).contains(remedy);
   }
 
   @Test
