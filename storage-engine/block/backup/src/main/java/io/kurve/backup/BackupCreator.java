@@ -62,7 +62,7 @@ public final class BackupCreator {
         () -> await(cluster.snapshots().listSnapshots(Optional.of(snapshot.volume())));
     return create(
         EncryptedVolumes.protect(request, "volume", snapshot.masterKey()),
-        new SnapshotSource(repository, cluster, snapshot, siblings),
+        new SnapshotSource(repository, cluster, snapshot, siblings, false),
         progress);
   }
 

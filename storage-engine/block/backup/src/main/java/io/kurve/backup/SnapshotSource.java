@@ -23,12 +23,14 @@ import java.util.stream.Stream;
  * A volume's snapshot as the source of a backup.
  *
  * @param siblings the snapshots of the same volume that exist
+ * @param isPart whether the volume belongs to a file system
  */
 record SnapshotSource(
     Repository repository,
     ClusterAccess cluster,
     Snapshot snapshot,
-    Supplier<List<Snapshot>> siblings)
+    Supplier<List<Snapshot>> siblings,
+    boolean isPart)
     implements BackupSource {
 
   /** The source for a volume of a file system, whose snapshots are listed separately. */
@@ -44,7 +46,7 @@ record SnapshotSource(
             .flatMap(sibling -> part.apply(sibling).stream())
             .filter(other -> other.volume().equals(own.volume()))
             .toList();
-    return new SnapshotSource(repository, cluster, own, () -> ofSameVolume);
+    return new SnapshotSource(repository, cluster, own, () -> ofSameVolume, true);
   }
 
   @Override
@@ -66,6 +68,10 @@ record SnapshotSource(
   }
 
   private Optional<Volume> volume() {
+    // The MDS hides the volumes of file systems, and refuses a metaserver's lookup by name.
+    if (isPart) {
+      return Optional.empty();
+    }
     return own(VolumeLookup.active(cluster, snapshot.volumeName()).stream())
         .or(() -> own(await(cluster.volumes().list()).stream()));
   }

@@ -113,6 +113,10 @@ final class MemoryCluster implements ClusterAccess {
     earlier.add(snapshot);
   }
 
+  Snapshot newestSnapshot(String name) {
+    return named(name).snapshot();
+  }
+
   /** What the newest snapshot of this name showed, even if it is deleted. */
   Map<Long, Long> content(String name) {
     return named(name).blocks();

@@ -1,6 +1,5 @@
 package io.kurve.backup;
 
-import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.backup.spi.Slices;
@@ -168,7 +167,7 @@ final class MemoryFileSystem implements FileSystemSnapshots {
 
   private Snapshot cut(MemoryVolume volume, String name) {
     rig.cluster.snapshot(volume, name);
-    return await(rig.cluster.snapshots().snapshotByName(volume.record.name(), name));
+    return rig.cluster.newestSnapshot(name);
   }
 
   @Override

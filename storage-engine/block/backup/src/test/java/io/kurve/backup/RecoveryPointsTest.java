@@ -13,16 +13,22 @@ import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.InspectableStore;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.WrappedKey;
+import io.kurve.protocol.handshake.Peer;
+import io.kurve.protocol.handshake.Rights;
+import io.kurve.protocol.handshake.Role;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -89,6 +95,31 @@ final class RecoveryPointsTest {
     Rig.assertFails(ErrorCode.REFUSED, "is encrypted", () -> source.addPoint(rig.bucket, 24));
 
     assertThat(rig.keys(".*")).isEmpty();
+  }
+
+  @Test
+  void ruleS2APointNeedsOnlyTheRightsOfAMetaserver() {
+    Peer metaserver =
+        new Peer(
+            Role.CLIENT,
+            Optional.empty(),
+            Optional.empty(),
+            "localhost",
+            Optional.of(CertificateRole.METASERVER));
+    List<String> allowed =
+        Rights.calls().stream()
+            .filter(call -> call.startsWith("kurve.v1.") && Rights.allows(metaserver, call))
+            .map(call -> call.substring(call.indexOf('/') + 1).toLowerCase(Locale.ROOT))
+            .toList();
+    Set<String> made = ConcurrentHashMap.newKeySet();
+    rig.cluster.beforeCall = call -> made.add(call.toLowerCase(Locale.ROOT));
+
+    source.addPoint(rig.bucket, 1);
+    source.addPoint(rig.bucket, 1);
+
+    // A write is a data frame, not a call to the MDS.
+    made.remove("write");
+    assertThat(made).contains("createreader").isSubsetOf(allowed);
   }
 
   @Test
