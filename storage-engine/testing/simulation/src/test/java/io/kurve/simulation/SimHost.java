@@ -11,6 +11,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.time.EventLoop;
+import io.kurve.testkit.network.TimedReply;
 import io.kurve.testkit.world.SimNetwork;
 import io.kurve.testkit.world.SimProcess;
 import io.prometheus.client.CollectorRegistry;
@@ -100,16 +101,23 @@ final class SimHost {
             loop,
             cluster.world().fork(),
             mds,
-            new Transport(),
+            new Transport(loop),
             new ClientMetrics(new CollectorRegistry()));
     return new VolumeOpener(cluster.id(), name, ports, limits);
   }
 
   /** Copies what it sends, as a wire does. */
   private final class Transport implements DataTransport {
+    private final EventLoop loop;
+
+    Transport(EventLoop loop) {
+      this.loop = loop;
+    }
+
     @Override
     public void send(
-        CopysetPlacement.Member target, DataRequest request, Consumer<DataReply> reply) {
+        CopysetPlacement.Member target, DataRequest request, Consumer<DataReply> sender) {
+      Consumer<DataReply> reply = new TimedReply(loop, request, sender);
       SimChunkserver to = cluster.chunkserver(target.replica().store());
       DataRequest.Operation sent = copy(request.operation(), flips > 0 && flips-- > 0);
       String label =

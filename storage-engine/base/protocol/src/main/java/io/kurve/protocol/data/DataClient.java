@@ -71,7 +71,8 @@ public final class DataClient implements AutoCloseable {
   }
 
   /**
-   * Sends to the store that the request names, at this address.
+   * Sends to the store that the request names, at this address. The request's time starts again
+   * with each reply to an earlier request on its connection (ADR 233).
    *
    * @param request a write's data must stay unchanged until the answer
    * @param answer told exactly once, on a network thread, which it must not block. A read's blocks
@@ -82,13 +83,15 @@ public final class DataClient implements AutoCloseable {
    *     another store, cluster or version is there.
    */
   public void send(HostAndPort address, DataRequest request, Consumer<DataReply> answer) {
+    long timeoutNanos = nanos(request.context().remaining());
     link(address, request.context().target(), Link.Lane.DATA)
         .ask(
             new Ask(
                 FrameType.DATA_REQUEST,
                 DataMessages.header(request),
                 List.of(DataMessages.payload(request)),
-                deadline(request.context().remaining()),
+                System.nanoTime() + timeoutNanos,
+                timeoutNanos,
                 new DataAnswer(request, answer)));
   }
 
@@ -115,6 +118,20 @@ public final class DataClient implements AutoCloseable {
   /** The same for a message in several parts, which are not copied to join them. */
   public CompletionStage<ByteBuffer> call(
       HostAndPort address, List<ByteBuffer> request, Duration timeout) {
+    return call(address, request, timeout, Duration.ZERO);
+  }
+
+  /**
+   * A call that carries bulk data in either direction. Its time starts again with each reply to an
+   * earlier call on its connection (ADR 233).
+   */
+  public CompletionStage<ByteBuffer> transfer(
+      HostAndPort address, List<ByteBuffer> request, Duration timeout) {
+    return call(address, request, timeout, timeout);
+  }
+
+  private CompletionStage<ByteBuffer> call(
+      HostAndPort address, List<ByteBuffer> request, Duration timeout, Duration extension) {
     CallAnswer answer = new CallAnswer(new CompletableFuture<>());
     link(new Link.Target(address, Optional.empty(), Link.Lane.DATA))
         .ask(
@@ -123,6 +140,7 @@ public final class DataClient implements AutoCloseable {
                 CallFrames.header(request),
                 request,
                 System.nanoTime() + timeout.toNanos(),
+                extension.toNanos(),
                 answer));
     return answer.reply();
   }
@@ -181,7 +199,11 @@ public final class DataClient implements AutoCloseable {
   }
 
   static long deadline(Duration remaining) {
-    return System.nanoTime() + DataMessages.micros(remaining) * 1000;
+    return System.nanoTime() + nanos(remaining);
+  }
+
+  private static long nanos(Duration remaining) {
+    return DataMessages.micros(remaining) * 1000;
   }
 
   @Override

@@ -97,6 +97,10 @@ final class Link {
   private @Nullable FrameConnection connection;
   private int serverLimit = Integer.MAX_VALUE;
   private long correlation;
+
+  /** The earliest request that has been answered since the last sweep, in time or not. */
+  private long earliestAnswered = Long.MAX_VALUE;
+
   private long backOffNanos;
   private long retryAtNanos;
   private KurveException lastFailure =
@@ -450,6 +454,7 @@ final class Link {
 
   void answered(Frame frame) throws InvalidProtocolBufferException {
     backOffNanos = config.firstBackOff().toNanos();
+    earliestAnswered = Math.min(earliestAnswered, frame.correlation());
     Ask ask = inFlight.remove(frame.correlation());
     // An answer that nobody waits for any more came after its deadline.
     if (ask != null) {
@@ -516,6 +521,9 @@ final class Link {
   private void sweep() {
     sweeping = false;
     long now = System.nanoTime();
+    // Sending a request again would only lengthen the queue in which the request waits.
+    inFlight.replaceAll((number, ask) -> number > earliestAnswered ? ask.extendedAt(now) : ask);
+    earliestAnswered = Long.MAX_VALUE;
     List<Ask> sent = expired(inFlight.values().iterator(), now);
     List<Ask> unsent = expired(waiting.iterator(), now);
     if (!inFlight.isEmpty() || !waiting.isEmpty()) {

@@ -167,15 +167,23 @@ final class Call {
     DataRequest.Read probe =
         new DataRequest.Read(subject.operation().offset(), Geometry.BLOCK_BYTES);
     for (Route.Target other : route().others(target.orElseThrow().member())) {
-      send(
-          other,
-          probe,
-          calls.times().tryTimeout(),
-          reply -> {
-            if (reply instanceof DataReply.Data) {
-              calls.turn().enter(() -> calls.foundLeader(route(), other.member().replica()));
-            }
-          });
+      if (route().startProbe(other.member())) {
+        send(
+            other,
+            probe,
+            calls.times().tryTimeout(),
+            reply -> {
+              boolean leads = reply instanceof DataReply.Data;
+              calls.turn().enter(() -> probeEnded(other, leads));
+            });
+      }
+    }
+  }
+
+  private void probeEnded(Route.Target probed, boolean leads) {
+    route().endProbe(probed.member());
+    if (leads) {
+      calls.foundLeader(route(), probed.member().replica());
     }
   }
 
@@ -187,17 +195,22 @@ final class Call {
     }
   }
 
-  void checkSilence(long nowNanos) {
+  void followMovedMember() {
     if (awaitingReply && target.filter(asked -> route().hasMoved(asked.member())).isPresent()) {
       awaitingReply = false;
       attempt();
-    } else if (awaitingReply && nowNanos - sentNanos >= timeout.toNanos()) {
-      lastTrouble = "no reply for " + timeout.toMillis() + " ms";
-      trouble(Retry.SILENCE);
-      // It may have another address now: the others would name it again and again.
-      askForMembers();
-      tryAnotherMember();
     }
+  }
+
+  private void timedOut() {
+    trouble(Retry.SILENCE);
+    // The server may have another address now: the others would name that server again and again.
+    askForMembers();
+    tryAnotherMember();
+  }
+
+  private boolean isOverdue() {
+    return calls.ports().loop().nanoTime() - sentNanos >= timeout.toNanos();
   }
 
   private void replied(int ofTry, DataReply reply) {
@@ -244,6 +257,10 @@ final class Call {
 
   private void failed(DataReply.Failed failure) {
     lastTrouble = failure.code() + " " + failure.why();
+    if (isOverdue() && isNoReply(failure)) {
+      timedOut();
+      return;
+    }
     switch (failure.code()) {
       case DATA_LOST, INVALID_ARGUMENT, UNSUPPORTED -> end(failure);
       case NOT_LEADER -> {
@@ -290,6 +307,12 @@ final class Call {
     }
   }
 
+  /** Whether this is how the transport reports that the time is over. */
+  static boolean isNoReply(DataReply.Failed failure) {
+    return failure.leader().isEmpty()
+        && (failure.code() == ErrorCode.UNAVAILABLE || failure.code() == ErrorCode.UNKNOWN_OUTCOME);
+  }
+
   private void trouble(Retry why) {
     awaitingReply = false;
     // The next one would be refused as well.
@@ -297,7 +320,7 @@ final class Call {
       leaveWindow();
     }
     calls.ports().metrics().retried(why);
-    if (calls.ports().loop().nanoTime() - sentNanos >= timeout.toNanos()) {
+    if (isOverdue()) {
       Duration longest = calls.times().longestTryTimeout();
       Duration doubled = timeout.multipliedBy(2);
       timeout = doubled.compareTo(longest) < 0 ? doubled : longest;

@@ -17,9 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All sub-requests of one volume that have no answer yet. One sweep now and then, instead of a
- * timer for each try, finds those whose server is silent, looks for a successor of that server (ADR
- * 056), and says so when I/O stalls and goes on.
+ * All sub-requests of one volume that have no answer yet. A periodic sweep looks for the successor
+ * of a slow leader (ADR 056), and logs when I/O stalls and resumes.
  */
 final class DataCalls {
   private static final Logger LOG = LoggerFactory.getLogger(DataCalls.class);
@@ -188,7 +187,7 @@ final class DataCalls {
           && probed.add(call.route())) {
         call.probeOthers();
       }
-      call.checkSilence(now);
+      call.followMovedMember();
     }
     if (!unanswered.isEmpty()) {
       sweepLater();

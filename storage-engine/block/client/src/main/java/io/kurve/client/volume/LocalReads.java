@@ -248,8 +248,15 @@ final class LocalReads {
 
   private void end(Attempt attempt, DataReply reply) {
     if (unanswered.remove(attempt) && !calls.session().isFenced()) {
-      attempt.reply.accept(reply);
+      // The transport usually notices the timeout before the sweep does.
+      boolean timedOut =
+          reply instanceof DataReply.Failed failed && Call.isNoReply(failed) && isOverdue(attempt);
+      attempt.reply.accept(timedOut ? NO_REPLY : reply);
     }
+  }
+
+  private boolean isOverdue(Attempt attempt) {
+    return now() - attempt.sentNanos >= timeout().toNanos();
   }
 
   private void sweepLater() {
@@ -261,9 +268,7 @@ final class LocalReads {
 
   private void sweep() {
     sweeping = false;
-    long nowNanos = now();
-    while (!unanswered.isEmpty()
-        && nowNanos - unanswered.getFirst().sentNanos >= timeout().toNanos()) {
+    while (!unanswered.isEmpty() && isOverdue(unanswered.getFirst())) {
       end(unanswered.getFirst(), NO_REPLY);
     }
     if (!unanswered.isEmpty()) {

@@ -6,6 +6,7 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.CopysetPlacement.Member;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -13,6 +14,7 @@ import java.util.Set;
 /** The members of one copyset and the one that we believe to lead it. */
 final class Route {
   private final CopysetId copyset;
+  private final Set<Member> probed = new HashSet<>();
   private Optional<CopysetPlacement> placement = Optional.empty();
   private int believed;
 
@@ -81,6 +83,15 @@ final class Route {
         .flatMap(known -> known.members().stream().map(one -> new Target(known.copyset(), one)))
         .filter(target -> !target.member().replica().equals(member.replica()))
         .toList();
+  }
+
+  /** False while an earlier probe is unanswered: probes would pile up on a slow connection. */
+  boolean startProbe(Member member) {
+    return probed.add(member);
+  }
+
+  void endProbe(Member member) {
+    probed.remove(member);
   }
 
   /** The first member that is on one of these disks. */

@@ -20,6 +20,7 @@ import io.kurve.core.metadata.CopysetPlacement.Member;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
+import io.kurve.testkit.network.TimedReply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,9 @@ public final class FakeChunkservers implements DataTransport {
   /** What becomes of one delivery. */
   sealed interface Fate {
     record Deliver(Duration delay) implements Fate {}
+
+    /** Delivered behind other requests, whose replies keep this one from timing out. */
+    record Queue(Duration delay) implements Fate {}
 
     /** Not applied. */
     record Answer(DataReply reply) implements Fate {}
@@ -154,14 +158,18 @@ public final class FakeChunkservers implements DataTransport {
 
   @Override
   public void send(Member target, DataRequest request, Consumer<DataReply> asker) {
-    Consumer<DataReply> reply = answer -> lend(answer.kept(), asker);
+    Consumer<DataReply> untimed = answer -> lend(answer.kept(), asker);
     check(request);
     sent.add(new Sent(target, request, loop.nanoTime()));
     if (down.contains(target.dataAddress())) {
-      later(LATENCY, () -> reply.accept(failed(ErrorCode.UNAVAILABLE, Optional.empty())));
+      later(LATENCY, () -> untimed.accept(failed(ErrorCode.UNAVAILABLE, Optional.empty())));
       return;
     }
-    switch (script.fateOf(target, request)) {
+    Fate fate = script.fateOf(target, request);
+    Consumer<DataReply> reply =
+        fate instanceof Fate.Queue ? untimed : new TimedReply(loop, request, untimed);
+    switch (fate) {
+      case Fate.Queue queue -> later(queue.delay, () -> reply.accept(answer(target, request)));
       case Fate.Deliver deliver ->
           later(deliver.delay, () -> reply.accept(answer(target, request)));
       case Fate.Answer answer -> later(LATENCY, () -> reply.accept(answer.reply));

@@ -185,6 +185,30 @@ class RetryTest {
         .allMatch(sent -> sent.request().operation() instanceof DataRequest.Read);
   }
 
+  @Test
+  void aRequestInAMovingQueueIsSentOnce() {
+    Member leader = FakeChunkservers.member(test.chunkservers.leader(FIRST));
+    test.chunkservers.script =
+        (target, request) ->
+            target.equals(leader)
+                ? new Fate.Queue(Duration.ofSeconds(20))
+                : FakeChunkservers.GOOD.fateOf(target, request);
+
+    test.write(block.length, block);
+    assertThat(test.read(block.length, block.length)).isEqualTo(block);
+
+    assertThat(test.chunkservers.sent).filteredOn(sent -> sent.target().equals(leader)).hasSize(2);
+  }
+
+  @Test
+  void probesDoNotPileUpOnSlowConnections() {
+    test.chunkservers.script = (_, _) -> new Fate.Queue(Duration.ofSeconds(20));
+
+    test.write(0, block);
+
+    assertThat(test.chunkservers.sent).map(Sent::target).hasSize(3).doesNotHaveDuplicates();
+  }
+
   /** As a pod that is made anew: at its old address nobody even refuses. */
   private void move(int moved) {
     for (int server = 0; server < FakeChunkservers.SERVERS; server++) {
@@ -478,12 +502,18 @@ class RetryTest {
             first[0] = false;
             return new Fate.Hold();
           }
-          return new Fate.Lose();
+          return request.operation() instanceof DataRequest.Read
+              ? FakeChunkservers.GOOD.fateOf(target, request)
+              : new Fate.Lose();
         };
+    int old = test.chunkservers.leader(FIRST);
+    test.chunkservers.lead(FIRST, (old + 1) % 3);
     CompletableFuture<Void> write =
         test.volume.write(0, ByteBuffer.wrap(block)).toCompletableFuture();
-    test.loop.advance(Duration.ofSeconds(5));
+    test.loop.advance(Duration.ofMillis(1500));
     assertThat(write).isNotDone();
+    assertThat(test.retries("silence")).as("a probe has led to a second try").isEqualTo(1);
+    test.chunkservers.lead(FIRST, old);
     test.chunkservers.releaseHeld();
     test.loop.advance(Duration.ZERO);
     assertThat(write).isCompleted();

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -55,8 +56,8 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
   private static final long LONGEST_BACK_OFF_MILLIS = 500;
 
   private final long fileSystem;
-  private final DataClient metadata;
-  private final DataClient slices;
+  private final Sender metadata;
+  private final Sender slices;
   private final Supplier<CompletionStage<HostAndPort>> locate;
   private final Consumer<MetaserverConnection> onClose;
   private final Set<CompletableFuture<MetaserverReply>> waiting = ConcurrentHashMap.newKeySet();
@@ -72,8 +73,8 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
       Supplier<CompletionStage<HostAndPort>> locate,
       Consumer<MetaserverConnection> onClose) {
     this.fileSystem = fileSystem;
-    this.metadata = metadata;
-    this.slices = slices;
+    this.metadata = metadata::call;
+    this.slices = slices::transfer;
     this.locate = locate;
     this.onClose = onClose;
   }
@@ -129,23 +130,28 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
   }
 
   private CompletionStage<MetaserverReply> send(
-      DataClient client, MetaserverRequest.Builder request, Duration attemptTime) {
-    return send(client, request.setFileSystem(fileSystem).build().toByteString(), attemptTime);
+      Sender sender, MetaserverRequest.Builder request, Duration attemptTime) {
+    return send(sender, request.setFileSystem(fileSystem).build().toByteString(), attemptTime);
   }
 
   private CompletionStage<MetaserverReply> send(
-      DataClient client, ByteString request, Duration attemptTime) {
+      Sender sender, ByteString request, Duration attemptTime) {
     CompletableFuture<MetaserverReply> result = new CompletableFuture<>();
     waiting.add(result);
     if (closed) {
       abandon(result);
     }
-    attempt(new Pending(client, request, attemptTime, result), FIRST_BACK_OFF_MILLIS);
+    attempt(new Pending(sender, request, attemptTime, result), FIRST_BACK_OFF_MILLIS);
     return result.whenComplete((_, _) -> waiting.remove(result));
   }
 
+  private interface Sender {
+    CompletionStage<ByteBuffer> send(
+        HostAndPort address, List<ByteBuffer> request, Duration timeout);
+  }
+
   private record Pending(
-      DataClient client,
+      Sender sender,
       ByteString request,
       Duration attemptTime,
       CompletableFuture<MetaserverReply> result) {}
@@ -157,8 +163,8 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
     CompletableFuture<HostAndPort> used = location();
     var _ =
         used.thenCompose(address ->
-                call.client()
-                    .call(address, call.request().asReadOnlyByteBufferList(), call.attemptTime()))
+                call.sender()
+                    .send(address, call.request().asReadOnlyByteBufferList(), call.attemptTime()))
             .thenApply(MetaserverConnection::parse)
             .thenAccept(reply -> {
               if (reply.hasFailure()) {
