@@ -479,7 +479,7 @@ final class Link {
     retired = null;
     metrics.closed(DataClient.SIDE);
     List<Ask> sent = sentOnRetired().stream().map(inFlight::remove).toList();
-    sent.forEach(ask -> ask.answer().failed(ErrorCode.UNAVAILABLE, why, true));
+    fail(sent, ErrorCode.UNAVAILABLE, why, true);
     replacement = Replacement.NONE;
   }
 
@@ -507,8 +507,19 @@ final class Link {
     List<Ask> unsent = new ArrayList<>(waiting);
     inFlight.clear();
     waiting.clear();
-    sent.forEach(ask -> ask.answer().failed(why.code(), why.text(), true));
-    unsent.forEach(ask -> ask.answer().failed(why.code(), why.text(), false));
+    fail(sent, why.code(), why.text(), true);
+    fail(unsent, why.code(), why.text(), false);
+  }
+
+  /** Callers have no timers, so one callback's exception must not leave the others unanswered. */
+  private void fail(List<Ask> requests, ErrorCode code, String why, boolean sent) {
+    for (Ask request : requests) {
+      try {
+        request.answer().failed(code, why, sent);
+      } catch (RuntimeException e) {
+        log.error("the callback of a failed request to {} threw an exception", target.address(), e);
+      }
+    }
   }
 
   private void sweepLater() {
@@ -530,9 +541,8 @@ final class Link {
       sweepLater();
     }
     String why = "no answer from " + target.address() + " in time";
-    sent.forEach(ask -> ask.answer().failed(ErrorCode.UNAVAILABLE, why, true));
-    unsent.forEach(
-        ask -> ask.answer().failed(ErrorCode.UNAVAILABLE, "no connection in time", false));
+    fail(sent, ErrorCode.UNAVAILABLE, why, true);
+    fail(unsent, ErrorCode.UNAVAILABLE, "no connection in time", false);
   }
 
   private static List<Ask> expired(Iterator<Ask> asks, long now) {

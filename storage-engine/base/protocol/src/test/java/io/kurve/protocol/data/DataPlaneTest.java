@@ -203,7 +203,13 @@ class DataPlaneTest {
     HostAndPort address = server.address();
     CompletableFuture<DataReply> write = new CompletableFuture<>();
     CompletableFuture<DataReply> read = new CompletableFuture<>();
-    client.send(address, request(DataPlane.write(0, blocks(1))), write::complete);
+    client.send(
+        address,
+        request(DataPlane.write(0, blocks(1))),
+        reply -> {
+          write.complete(reply);
+          throw new IllegalStateException("a faulty callback must not cost the read its answer");
+        });
     client.send(address, request(new DataRequest.Read(0, blocks(1))), read::complete);
     received.take();
     received.take();
