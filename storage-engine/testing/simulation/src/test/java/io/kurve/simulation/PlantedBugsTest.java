@@ -3,6 +3,7 @@ package io.kurve.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +50,7 @@ class PlantedBugsTest {
     @Nullable SimulationFailure caught = null;
     while (caught == null && seed <= SimulationTest.LONG_SEEDS) {
       SimulationFailure failure = Simulation.failure(seed++, disks, bug.adapters());
-      caught = failure != null && firstLine(failure).contains(broken(bug)) ? failure : null;
+      caught = symptoms(bug).stream().anyMatch(firstLine(failure)::contains) ? failure : null;
     }
     assertThat(caught).as("%s after %d seeds", bug, seed - FIRST_SEED).isNotNull();
     System.out.printf(
@@ -57,19 +58,21 @@ class PlantedBugsTest {
         bug, (System.nanoTime() - begin) / 1_000_000, firstLine(caught));
   }
 
-  /** The promise that it breaks, as the simulation names it. */
-  private static String broken(PlantedBug bug) {
+  /** How the simulation reports the promise that the bug breaks. */
+  private static List<String> symptoms(PlantedBug bug) {
     return switch (bug) {
-      case FSYNC_SKIPPED -> "the replicas of copyset-";
-      case FENCE_BEFORE_DATA -> "is damaged on all replicas";
+      case FSYNC_SKIPPED -> List.of("the replicas of copyset-");
+      // An acknowledged write is lost. The reader meets a torn block, or the block's older content.
+      case FENCE_BEFORE_DATA ->
+          List.of("is damaged on all replicas", "is not what was written", "can't be explained");
       case ANSWER_BEFORE_COMMIT,
           ATTACHMENT_NOT_CHECKED,
           BLOCK_CHECKSUM_NOT_VERIFIED,
           FOLLOWER_LAG_IGNORED,
           RETRY_APPLIED_TWICE ->
-          "can't be explained";
-      case GRANT_BEFORE_COMMIT -> "a last read failed";
-      case SLOT_LEAKED -> "slots are not given back";
+          List.of("can't be explained");
+      case GRANT_BEFORE_COMMIT -> List.of("a last read failed");
+      case SLOT_LEAKED -> List.of("slots are not given back");
     };
   }
 
