@@ -18,7 +18,7 @@ public record DataRequest(Context context, ChunkAddress address, Operation opera
    * @param id the same over all retries
    * @param answeredBelow every request of this attachment with a lower number was answered
    * @param volumeSequence the volume's snapshot sequence number; 1 until it has snapshots
-   * @param remaining how long the asker still waits at least, from now
+   * @param remaining how long the sender still waits at least, from now
    * @param waited for how long it has been trying, here and elsewhere
    */
   public record Context(

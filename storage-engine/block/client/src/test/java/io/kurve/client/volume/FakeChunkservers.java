@@ -157,8 +157,8 @@ public final class FakeChunkservers implements DataTransport {
   }
 
   @Override
-  public void send(Member target, DataRequest request, Consumer<DataReply> asker) {
-    Consumer<DataReply> untimed = answer -> lend(answer.kept(), asker);
+  public void send(Member target, DataRequest request, Consumer<DataReply> callback) {
+    Consumer<DataReply> untimed = answer -> lend(answer.kept(), callback);
     check(request);
     sent.add(new Sent(target, request, loop.nanoTime()));
     if (down.contains(target.dataAddress())) {
@@ -200,8 +200,8 @@ public final class FakeChunkservers implements DataTransport {
   }
 
   /** As the network does: its memory is used for something else at once. */
-  private static void lend(DataReply answer, Consumer<DataReply> asker) {
-    asker.accept(answer);
+  private static void lend(DataReply answer, Consumer<DataReply> callback) {
+    callback.accept(answer);
     if (answer instanceof DataReply.Data lent) {
       Arrays.fill(lent.data().array(), (byte) 0x55);
     }

@@ -166,12 +166,7 @@ class RetryTest {
 
   @Test
   void aLeaderThatIsOnlySlowIsLeftAloneAndTheOthersAreAskedLittle() {
-    Member slow = FakeChunkservers.member(test.chunkservers.leader(FIRST));
-    test.chunkservers.script =
-        (target, request) ->
-            target.equals(slow)
-                ? new Fate.Deliver(Duration.ofMillis(1900))
-                : FakeChunkservers.GOOD.fateOf(target, request);
+    Member slow = slowDownLeader(new Fate.Deliver(Duration.ofMillis(1900)));
 
     IntStream.range(0, 30)
         .mapToObj(i -> test.volume.write((long) i * block.length, ByteBuffer.wrap(block)))
@@ -187,12 +182,7 @@ class RetryTest {
 
   @Test
   void aRequestInAMovingQueueIsSentOnce() {
-    Member leader = FakeChunkservers.member(test.chunkservers.leader(FIRST));
-    test.chunkservers.script =
-        (target, request) ->
-            target.equals(leader)
-                ? new Fate.Queue(Duration.ofSeconds(20))
-                : FakeChunkservers.GOOD.fateOf(target, request);
+    Member leader = slowDownLeader(new Fate.Queue(Duration.ofSeconds(20)));
 
     test.write(block.length, block);
     assertThat(test.read(block.length, block.length)).isEqualTo(block);
@@ -207,6 +197,14 @@ class RetryTest {
     test.write(0, block);
 
     assertThat(test.chunkservers.sent).map(Sent::target).hasSize(3).doesNotHaveDuplicates();
+  }
+
+  private Member slowDownLeader(Fate delay) {
+    Member leader = FakeChunkservers.member(test.chunkservers.leader(FIRST));
+    test.chunkservers.script =
+        (target, request) ->
+            target.equals(leader) ? delay : FakeChunkservers.GOOD.fateOf(target, request);
+    return leader;
   }
 
   /** As a pod that is made anew: at its old address nobody even refuses. */
