@@ -166,7 +166,7 @@ public final class JraftReplicas implements ReplicatedLogs {
       }
     }
     NodeManager.getInstance().removeAddress(endpoint);
-    context.executors().tasks().shutdown();
+    // The executor for tasks stays open, because the transport still fails its pending requests.
     context.executors().heartbeats().shutdownNow();
     context.executors().failures().shutdownGracefully();
   }

@@ -5,7 +5,6 @@ import io.kurve.consensus.RaftTransport;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.id.ReplicaId;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
 /** What all replicas of a chunkserver share. */
@@ -27,7 +26,7 @@ record ReplicaContext(
    */
   record Executors(
       Executor persistence,
-      ExecutorService tasks,
+      Executor tasks,
       CatchUpThreads catchUp,
       ScheduledExecutorService heartbeats,
       FixedThreadsExecutorGroup failures) {}
