@@ -3,6 +3,7 @@ package io.kurve.protocol.control;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kurve.core.failure.Causes;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
@@ -232,11 +233,8 @@ final class Failures {
    * only a class name.
    */
   private static String reason(Status status) {
-    Throwable innermost = status.getCause();
-    while (innermost != null && innermost.getCause() != null) {
-      innermost = innermost.getCause();
-    }
-    String text = innermost == null ? status.getDescription() : innermost.getMessage();
+    Throwable cause = status.getCause();
+    String text = cause == null ? status.getDescription() : Causes.innermost(cause).getMessage();
     if (text == null || text.isBlank()) {
       return "";
     }

@@ -1,6 +1,7 @@
 package io.kurve.protocol.data;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kurve.core.failure.Causes;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreGeneration;
@@ -17,6 +18,7 @@ import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.v1.Welcome;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -285,13 +287,19 @@ final class Link {
         .addListener(done -> {
           Throwable cause = done.cause();
           if (cause != null) {
-            failed(
-                new KurveException(
-                    ErrorCode.UNAVAILABLE,
-                    "can't connect to " + target.address() + ": " + cause.getMessage(),
-                    "check that the server is running"));
+            // If no socket could be created, Netty calls this listener on another thread.
+            var _ = outbox.run(() -> failed(connectFailure(cause)));
           }
         });
+  }
+
+  private KurveException connectFailure(Throwable cause) {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "can't connect to " + target.address() + ": " + Causes.innermost(cause).getMessage(),
+        cause instanceof ChannelException
+            ? "check this process's limit of open files"
+            : "check that the server is running");
   }
 
   /** The attempt did not come to anything. */

@@ -16,19 +16,11 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /** Netty's threads: by epoll where the native library is, else by NIO. Internal to this module. */
-public final class EventLoops implements AutoCloseable {
-  private final EventLoopGroup group;
-  private final Class<? extends ServerChannel> serverChannel;
-  private final Class<? extends Channel> channel;
-
-  private EventLoops(
-      EventLoopGroup group,
-      Class<? extends ServerChannel> serverChannel,
-      Class<? extends Channel> channel) {
-    this.group = group;
-    this.serverChannel = serverChannel;
-    this.channel = channel;
-  }
+public record EventLoops(
+    EventLoopGroup group,
+    Class<? extends ServerChannel> serverChannel,
+    Class<? extends Channel> channel)
+    implements AutoCloseable {
 
   public static EventLoops start(String name, int threads) {
     boolean epoll = Epoll.isAvailable();
@@ -37,18 +29,6 @@ public final class EventLoops implements AutoCloseable {
         new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), handlers),
         epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class,
         epoll ? EpollSocketChannel.class : NioSocketChannel.class);
-  }
-
-  public EventLoopGroup group() {
-    return group;
-  }
-
-  public Class<? extends ServerChannel> serverChannel() {
-    return serverChannel;
-  }
-
-  public Class<? extends Channel> channel() {
-    return channel;
   }
 
   @Override

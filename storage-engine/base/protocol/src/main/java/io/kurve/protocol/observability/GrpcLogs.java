@@ -1,5 +1,6 @@
 package io.kurve.protocol.observability;
 
+import io.kurve.core.failure.Causes;
 import java.util.function.Consumer;
 import java.util.logging.Formatter;
 import java.util.logging.Handler;
@@ -57,11 +58,9 @@ public final class GrpcLogs extends Handler {
 
   private String oneLine(LogRecord entry) {
     StringBuilder text = new StringBuilder(formatter.formatMessage(entry));
-    @Nullable Throwable cause = entry.getThrown();
-    while (cause != null && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    if (cause != null) {
+    Throwable thrown = entry.getThrown();
+    if (thrown != null) {
+      Throwable cause = Causes.innermost(thrown);
       text.append(": ").append(cause.getMessage() == null ? cause : cause.getMessage());
     }
     String line = text.toString().replaceAll("\\s+", " ");
