@@ -363,10 +363,12 @@ final class JraftAdapterTest extends ThreeReplicas {
   void messagesTakeTimeAndNothingChanges() throws Exception {
     cluster.network().delay(Duration.ofMillis(20));
     ReplicaId leader = startAll();
+    long term = cluster.machine(leader).leadingTerm();
     for (int i = 0; i < 5; i++) {
       assertThat(end(propose(leader, "c" + i))).isInstanceOf(Proposal.Applied.class);
     }
-    assertThat(leads(leader)).isTrue();
+    Conditions.await("the leader holds its lease", DEADLINE, () -> leads(leader));
+    assertThat(cluster.machine(leader).leadingTerm()).isEqualTo(term);
   }
 
   @Test
@@ -458,11 +460,13 @@ final class JraftAdapterTest extends ThreeReplicas {
     cluster.join(behind, joins);
     Conditions.await("the one that has all leads", DEADLINE, () -> leads(joins));
     assertThat(cluster.machine(joins).commands()).contains("acknowledged");
+    long term = cluster.machine(joins).leadingTerm();
     assertThat(end(propose(joins, "after"))).isInstanceOf(Proposal.Applied.class);
     assertThat(
             Conditions.becomesTrue(
-                LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(6), () -> !leads(joins)))
-        .as("it leads no more")
+                LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(6),
+                () -> cluster.machine(joins).leadingTerm() != term))
+        .as("the new member has stopped leading in term %d", term)
         .isFalse();
   }
 
@@ -489,9 +493,8 @@ final class JraftAdapterTest extends ThreeReplicas {
     assertThat(end(propose(leader, "in the first term"))).isInstanceOf(Proposal.Applied.class);
     awaitCaughtUp(leader, joins);
     cluster.kill(leader);
-    Conditions.await("one of the two leads", DEADLINE, () -> leads(next) || leads(joins));
+    ReplicaId leads = awaitLeaderAmong(List.of(next, joins));
     cluster.start(leader);
-    ReplicaId leads = leads(next) ? next : joins;
     assertThat(end(propose(leads, "in the next term"))).isInstanceOf(Proposal.Applied.class);
     awaitCaughtUp(leads, joins);
     cluster.cut(joins, leader);

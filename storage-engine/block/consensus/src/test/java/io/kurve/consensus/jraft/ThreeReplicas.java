@@ -60,19 +60,27 @@ abstract class ThreeReplicas {
     return Objects.requireNonNull(wals.get(replica)).logs();
   }
 
+  /**
+   * Whether the replica leads and holds its lease. A pause of 100 ms can interrupt the lease
+   * without ending the term, so a test that a leader stays must compare terms instead.
+   */
   final boolean leads(ReplicaId replica) {
     return cluster.isRunning(replica)
         && cluster.log(replica).readPermission() instanceof ReadPermission.Granted;
   }
 
   final ReplicaId awaitLeader() {
+    return awaitLeaderAmong(cluster.replicas());
+  }
+
+  final ReplicaId awaitLeaderAmong(List<ReplicaId> candidates) {
     // Looked for once: who leads in one moment may have left office in the next.
     List<ReplicaId> found = new ArrayList<>();
     Conditions.await(
         "one leads",
         DEADLINE,
         () -> {
-          cluster.replicas().stream().filter(this::leads).findFirst().ifPresent(found::add);
+          candidates.stream().filter(this::leads).findFirst().ifPresent(found::add);
           return !found.isEmpty();
         });
     return found.getFirst();
