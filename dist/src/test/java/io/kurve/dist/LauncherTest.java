@@ -209,6 +209,16 @@ final class LauncherTest {
   }
 
   @Test
+  void aFailedTrainingRunLeavesNoPartialFiles() throws Exception {
+    java("echo half >\"$notes\"; echo half >\"$notes.config\"; exit 143", "true");
+
+    assertThat(run().err()).contains("the training run failed");
+
+    assertThat(folders()).containsExactly(".build-lock", "kurve");
+    assertThat(home).isDirectoryNotContaining("glob:**/kurve.aot.new*");
+  }
+
+  @Test
   void notesOfAnOlderBuildAreNotUsed() throws Exception {
     assertThat(run().exit()).isZero();
     Path notes = home.resolve("kurve.aot");
