@@ -35,7 +35,6 @@ start_mesh() {
     -addext "subjectAltName=IP:$gateway" -keyout "$run/mesh/tls.key" -out "$run/mesh/tls.crt" 2>/dev/null
   chmod -R a+rX "$run/mesh"
   daemon mesh "$e2e/mesh/control-plane" "$gateway" "$run/mesh" "$namespace" $proxy_image
-  disown $!
   kubectl apply --server-side --filename - >/dev/null <<END
 apiVersion: v1
 kind: Namespace
